@@ -124,5 +124,5 @@ func followGettingStarted(t *testing.T, bin, version string, serveFlags ...strin
 	out.await(t, "/sign-in/")
 	status, page := ask(t, http.MethodGet, find(t, out.String(), `(http://localhost:\d+/sign-in/\S+)\n`), nil, nil)
 	require.Less(t, status, http.StatusBadRequest, page)
-	sh.run(t, "triggerd version | grep -F "+version+"\n"+sh.script(t, "docs/local-board.md"))
+	sh.run(t, "triggerd version | grep -F "+version+"\n"+sh.script(t, "docs/bots.md"))
 }

@@ -167,9 +167,8 @@ func TestTour(t *testing.T) {
 	t.Parallel()
 	tutorials := map[string]func(t *testing.T, page string){
 		"docs/getting-started.md":    tourGettingStarted,
-		"docs/local-board.md":        tourLocalBoard,
-		"docs/bots.md":               nil, // continues local-board.md
-		"docs/triggers.md":           nil, // likewise
+		"docs/bots.md":               tourLocalBoard,
+		"docs/triggers.md":           nil, // continues bots.md
 		"docs/github.md":             tourGitHub,
 		"docs/dev/sample-webhook.md": tourWebhook,
 	}
@@ -196,7 +195,7 @@ func tourLocalBoard(t *testing.T, page string) {
 	sh.post(t, "/v1/tenants/home/practice", "") // as the sign-in link does
 	sh.post(t, "/v1/tenants/home/example", "")  // as the button "Add an example" does
 	sh.earlierCards = 5
-	sh.run(t, sh.script(t, page)+sh.script(t, "docs/bots.md")+sh.script(t, "docs/triggers.md"))
+	sh.run(t, sh.script(t, page)+sh.script(t, "docs/triggers.md"))
 }
 
 func TestGettingStartedNeedsNoYAML(t *testing.T) {

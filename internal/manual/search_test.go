@@ -92,8 +92,8 @@ func TestTheAnsweringSectionIsAmongTheFirstFive(t *testing.T) {
 		"queue is slow":                 "docs/reference/waits.md#backlogs-a-long-or-slow-queue",
 
 		"resend a failed job":       "docs/troubleshooting.md#retry-a-failed-launch",
-		"limit requests per second": "docs/launch-control.md#rate-limit-throttle-requests-per-second-or-minute",
-		"my endpoint is down":       "docs/bots.md#circuit-breaker-when-a-bot-is-down",
+		"limit requests per second": "docs/http-bots.md#rate-limit-throttle-requests-per-second-or-minute",
+		"my endpoint is down":       "docs/http-bots.md#circuit-breaker-when-a-bot-is-down",
 		"integrate with my app":     "docs/your-application.md",
 	} {
 		found := addresses(t, m, query)

@@ -26,7 +26,7 @@ const (
 
 // dumpedLast is the order in which Dump reads collections, after the heads and all that are not listed.
 // Work passes from one to the next by a write to the later collection followed by a write to the
-// earlier one, so none is missed on its way (docs/ops/backup.md#the-archive-format).
+// earlier one, so none is missed on its way (docs/reference/restores.md#the-archive-format).
 var dumpedLast = []string{collEffects, collCards, collBoardOutbox, collBoardLists, collBoards, collBots, collHooks, collProjections, collSubscriptions, collEvents, collTenants}
 
 // outboxColls are written by applications, which keep running during triggerd's maintenance.

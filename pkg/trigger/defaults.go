@@ -56,7 +56,7 @@ func (s *SubscriptionSpec) awaitsCommand() bool {
 }
 
 // DoesWork reports whether the bot's launches start work, such as an agent's run. Any other bot gets messages, which
-// have laxer limits (docs/launch-control.md). A nil bot is unknown, and counts as one that does work.
+// have laxer limits (docs/reference/launch-control.md). A nil bot is unknown, and counts as one that does work.
 func (b *Bot) DoesWork() bool {
 	if b == nil || b.KnowsRuns() || b.KindOf() == BotGitHub {
 		return true

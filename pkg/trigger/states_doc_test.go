@@ -130,7 +130,7 @@ func automatic(t *testing.T) []transition {
 		},
 	}, {
 		name:        "run retried",
-		meaning:     "The run failed or was lost, and [`retry_runs`](../bots.md#time-limit-and-retries) starts the next. The run's step is `retried`",
+		meaning:     "The run failed or was lost, and [`retry_runs`](../bots.md#set-a-timeout-and-retry-failed-runs) starts the next. The run's step is `retried`",
 		constructor: "Effect.RetryStep",
 		steps:       []trigger.Step{retry},
 	}, {

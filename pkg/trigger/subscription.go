@@ -174,7 +174,7 @@ func (s *Subscription) Edited(now time.Time) {
 	s.Requires = s.features()
 }
 
-// The storm guard pauses a subscription that matches too often (docs/launch-control.md).
+// The storm guard pauses a subscription that matches too often (docs/reference/launch-control.md).
 const (
 	MaxPerMinuteDefault = 100
 	MaxPerMinuteMax     = 10_000

@@ -180,7 +180,7 @@ groups:
           summary: The storm guard has paused a trigger, and its launches are held.
           action: >-
             `triggerd status` names the trigger. Find what fired it so often, discard the launches that are not wanted, and run
-            `triggerd triggers resume`. See docs/launch-control.md.
+            `triggerd triggers resume`. See docs/reference/launch-control.md.
 
       - alert: TriggerdCardLimit
         expr: >-
@@ -192,7 +192,7 @@ groups:
           summary: A trigger has reached max_per_card for a card, and further launches are held.
           action: >-
             `triggerd status` names the trigger. Look for a loop on that card, and release or discard the launches.
-            See docs/launch-control.md.
+            See docs/reference/launch-control.md.
 
       - alert: TriggerdConfigurationBroken
         expr: >-

@@ -14,7 +14,7 @@ const gone = "{rule} refers to something that no longer exists"
 var Table = []Kind{
 	{Code: "no_majority", Severities: critical, Section: "docs/troubleshooting.md#the-database-has-no-majority"},
 	{
-		Code: "shard_down", Severities: critical, Section: "docs/ops/scaling.md#when-a-shard-is-down",
+		Code: "shard_down", Severities: critical, Section: "docs/reference/sharding.md#when-a-shard-is-down",
 		Title: "a shard of the database doesn't respond, so the tenants on that shard wait",
 	},
 	{
@@ -22,7 +22,7 @@ var Table = []Kind{
 		Title: "no server is running, so nothing is launched", Commands: []string{"serve"},
 	},
 	{
-		Code: "secret_sealed", Severities: critical, Section: "docs/ops/security.md#the-seal-key",
+		Code: "secret_sealed", Severities: critical, Section: "docs/ops/security.md#the-seal-key-encrypt-secrets-at-rest",
 		Title: "{count} of bots and connections can't be decrypted", Counts: "secret",
 	},
 	{
@@ -50,7 +50,7 @@ var Table = []Kind{
 		Title: "changes have waited in the application's PostgreSQL for over a minute",
 	},
 	{
-		Code: "failed", Severities: warning, Section: "docs/troubleshooting.md#failed-launches",
+		Code: "failed", Severities: warning, Section: "docs/troubleshooting.md#retry-a-failed-launch",
 		Title: "{launches} failed", Commands: []string{"launches show {launch}"},
 	},
 	{
@@ -101,7 +101,7 @@ var Table = []Kind{
 		Title: "{count} from the application's PostgreSQL arrived without an invalid value", Counts: "record",
 	},
 	{
-		Code: "reference_broken", Severities: warning, Section: "docs/ops/monitoring.md#problems",
+		Code: "reference_broken", Severities: warning, Section: "docs/reference/problems.md#kinds-of-problems",
 		Title: "{owner} refers to something deleted", Member: gone,
 	},
 	{
@@ -121,7 +121,7 @@ var Table = []Kind{
 		Title: "trigger {trigger} can't be evaluated", Member: "the condition of {rule} can't be evaluated", Commands: []string{"triggers show {trigger}"},
 	},
 	{
-		Code: "subscription_paused", Severities: infoOrWarning, Section: "docs/launch-control.md#storm-guard",
+		Code: "subscription_paused", Severities: infoOrWarning, Section: "docs/reference/launch-control.md#storm-guard",
 		Title: "trigger {trigger} is paused", Member: "{rule} was paused automatically, and does nothing until you resume it",
 	},
 	{
@@ -129,7 +129,7 @@ var Table = []Kind{
 		Title: "members' triggers don't fire", Member: "your triggers do nothing, because {cause}", Commands: []string{"tenants usage {tenant}"},
 	},
 	{
-		Code: "blocker_cycle", Severities: warning, Section: "docs/launch-control.md#wait-for-blockers",
+		Code: "blocker_cycle", Severities: warning, Section: "docs/reference/launch-control.md#wait-for-blockers",
 		Title: "blockers form a cycle, so launches wait forever", Commands: []string{"launches ls --state waiting", "cards edit CARD --blocked-by ''"},
 	},
 	{
@@ -146,7 +146,7 @@ var Table = []Kind{
 		Title: "{count} waiting for the base branch of {repository}", Counts: "launch", Commands: []string{"launches show {launch}"},
 	},
 	{
-		Code: "stranded", Severities: info, Section: "docs/troubleshooting.md#stranded-work",
+		Code: "stranded", Severities: info, Section: "docs/reference/runners.md#stranded-work",
 		Title: "work is stranded on {instance} in {dir}",
 	},
 	{
@@ -160,13 +160,13 @@ var Table = []Kind{
 		Commands: []string{"launches ls --state waiting --reason answered", "launches ls --state held"},
 	},
 	{
-		Code: "held", Severities: infoOrWarning, Section: "docs/troubleshooting.md#held-launches",
+		Code: "held", Severities: infoOrWarning, Section: "docs/troubleshooting.md#release-a-held-or-stuck-launch",
 		Title: "{count} of trigger {trigger} held: {hold}", Counts: "launch",
 		Member:   "{rule} has reached its daily limit for a card, and further runs for that card wait for you",
 		Commands: []string{"launches show {launch}", "launches release --all --state held {selector}"},
 	},
 	{
-		Code: "always_busy", Severities: warning, Section: "docs/http-bots.md#busy-bots",
+		Code: "always_busy", Severities: warning, Section: "docs/reference/http-requests.md#busy-bots-429-too-many-requests",
 		Title: "{launches} rejected for over an hour, such as {launch}", Commands: []string{"launches show {launch}", "launches discard {launch}"},
 	},
 	{
@@ -174,11 +174,11 @@ var Table = []Kind{
 		Title: "{launches} failing, and will be retried", Commands: []string{"launches show {launch}"},
 	},
 	{
-		Code: "waiting", Severities: []string{"critical", "warning", "info"}, Section: "docs/troubleshooting.md#a-bot-did-not-start",
+		Code: "waiting", Severities: []string{"critical", "warning", "info"}, Section: "docs/troubleshooting.md#why-didnt-my-trigger-fire-or-my-bot-start",
 		Title: "{launches} waiting", Commands: []string{"launches show {launch}"},
 	},
 	{
-		Code: "paused", Severities: infoOrWarning, Section: "docs/troubleshooting.md#pause-launches",
+		Code: "paused", Severities: infoOrWarning, Section: "docs/troubleshooting.md#emergency-stop-pause-all-launches",
 		Title: "launches of {bot} are paused", Commands: []string{"resume --tenant {tenant} --bot {bot}"},
 	},
 }

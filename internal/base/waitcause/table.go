@@ -102,7 +102,7 @@ var table = []Cause{
 		More:      "max_running allows {limit}. It starts when a run ends, or when an editor raises max_running.",
 		PlainMore: "It starts when a run ends, or when an editor allows the bot more runs at once.",
 		Tile:      "{bot} has no free slot",
-		Manual:    "The bot has reached [`max_running`](../launch-control.md#limits)",
+		Manual:    "The bot has reached [`max_running`](launch-control.md#limit-concurrent-runs-and-launches-or-require-approval)",
 	},
 	{
 		Code: SlotsInDoubt, State: Pending, EndedBy: ByClock, Remedy: AtBot,
@@ -119,14 +119,14 @@ var table = []Cause{
 		Text:   "the bot's rate allows no request yet",
 		More:   "The rate is {limit}. The launch is sent automatically.",
 		Tile:   "for the rate of {bot}",
-		Manual: "The bot's [`rate`](../launch-control.md#rate) delays the launch",
+		Manual: "The bot's [`rate`](../http-bots.md#rate-limit-throttle-requests-per-second-or-minute) delays the launch",
 	},
 	{
 		Code: BotBusy, State: Pending, EndedBy: ByQueue,
 		Text:   "the bot is busy",
 		More:   "The bot has asked for fewer requests. Its launches are sent about as fast as it accepts them.",
 		Tile:   "{bot} is busy",
-		Manual: "The bot was [busy](../http-bots.md#busy-bots), and gets its launches at a lower pace",
+		Manual: "The bot was [busy](http-requests.md#busy-bots-429-too-many-requests), and gets its launches at a lower pace",
 	},
 	{
 		Code: SameCard, State: Pending, EndedBy: ByQueue, Stored: true, Remedy: AtCard,
@@ -152,7 +152,7 @@ var table = []Cause{
 		Code: Person, State: Pending, EndedBy: ByRunner, Severity: Problem, Remedy: AtBot,
 		Text:   "no runner is running for {person}",
 		More:   "Start one with `triggerd bots run --bot {bot} --for {person}`.",
-		Manual: "No runner is running for the [person who caused the launch](../bots.md#route-launches-by-person)",
+		Manual: "No runner is running for the [person who caused the launch](runners.md#route-launches-by-person)",
 	},
 	{
 		Code: NoPerson, State: Pending, EndedBy: ByRunner, Severity: Problem, Remedy: AtBot,
@@ -165,7 +165,7 @@ var table = []Cause{
 		Text:   "no runner is running for the repository {repository}",
 		More:   "Start `triggerd bots run` for {bot} in a clone of it.",
 		Tile:   "no runner for {repository}",
-		Manual: "No runner serves the launch's [repository](../bots.md#route-launches-by-repository). `triggerd bots who BOT` shows what each runner serves",
+		Manual: "No runner serves the launch's [repository](runners.md#route-launches-by-repository). `triggerd bots who BOT` shows what each runner serves",
 	},
 	{
 		Code: NoRepository, State: Pending, EndedBy: ByPerson, Severity: Urgent, Remedy: AtTrigger,
@@ -270,7 +270,7 @@ var table = []Cause{
 		More:      "Have the application import its cards, then run `triggerd resume --fleet`. The trigger then checks the card again.",
 		PlainMore: "The trigger checks the card again when the pause ends.",
 		Tile:      "for the end of a restore",
-		Manual:    "A [restore's pause](../ops/backup.md#timers-after-a-restore) holds the timers and sweeps of keyed cards. Import the cards, and run `triggerd resume --fleet`",
+		Manual:    "A [restore's pause](restores.md#timers-after-a-restore) holds the timers and sweeps of keyed cards. Import the cards, and run `triggerd resume --fleet`",
 	},
 	{
 		Code: "order", State: Waiting, EndedBy: ByQueue, Remedy: AtEarlierLaunch,
@@ -280,7 +280,7 @@ var table = []Cause{
 		PlainText: "an earlier launch must be sent first",
 		PlainMore: "The trigger sends its launches in order. Start this one now to send it out of order.",
 		Tile:      "for an earlier launch",
-		Manual:    "An [earlier launch](../launch-control.md#order) must be sent first. `behind` names that launch",
+		Manual:    "An [earlier launch](launch-control.md#send-launches-in-order) must be sent first. `behind` names that launch",
 	},
 	{
 		Code: "blocked", State: Waiting, EndedBy: ByCard, LeavesLine: true, Answer: "blocked", Remedy: AtCard,
@@ -288,7 +288,7 @@ var table = []Cause{
 		More:   "It starts when all blockers are finished or deleted. Release the launch to start it anyway.",
 		Bot:    "is waiting for the card's blockers",
 		Tile:   "for {blockers}",
-		Manual: "The card has unfinished [blockers](../launch-control.md#wait-for-blockers)",
+		Manual: "The card has unfinished [blockers](launch-control.md#wait-for-blockers)",
 	},
 	{
 		Code: BlockerCycle, State: Waiting, EndedBy: ByPerson, Answer: "blocked", Remedy: AtCard,
@@ -336,7 +336,7 @@ var table = []Cause{
 		Text:      "the trigger fired too often",
 		More:      "The storm guard paused it: {paused_why}. Release or discard its held launches. " + BurstAdvice + ".",
 		PlainMore: "Resume the trigger, and release or discard its held launches.",
-		Manual:    "The [storm guard](../launch-control.md#storm-guard) paused the trigger",
+		Manual:    "The [storm guard](launch-control.md#storm-guard) paused the trigger",
 	},
 	{
 		Code: "disabled", State: Held, EndedBy: ByPerson, LeavesLine: true, Answer: "held_one_shot",

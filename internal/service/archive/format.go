@@ -1,4 +1,4 @@
-// Package archive writes and restores backups of either store. docs/ops/backup.md#the-archive-format describes
+// Package archive writes and restores backups of either store. docs/reference/restores.md#the-archive-format describes
 // the format, and why a backup needs no snapshot.
 package archive
 

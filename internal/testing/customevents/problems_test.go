@@ -22,7 +22,7 @@ func TestW30_ThePauseAfterABacklogIsAnnounced(t *testing.T) {
 	t.Parallel()
 	onBothStores(t, func(t *testing.T, store trigger.Store) {
 		r := start(t, store, guarded, "SECRET")
-		for page, variable := range map[string]string{"docs/recipes.md": "SLACK_WEBHOOK", "docs/ops/alerts.md": "PAGER_SECRET"} {
+		for page, variable := range map[string]string{"docs/recipes.md": "SLACK_WEBHOOK", "docs/ops/monitoring.md": "PAGER_SECRET"} {
 			blocks := manual.Read(t, page).Blocks
 			i := slices.IndexFunc(blocks, func(b manual.Block) bool { return strings.Contains(b.Text, string(trigger.KindProblemOpened)) })
 			require.GreaterOrEqual(t, i, 0, page)

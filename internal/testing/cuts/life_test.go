@@ -34,7 +34,7 @@ const (
 	faultsFor = 90 * time.Second
 )
 
-// TestSoakLife plays the story of docs/local-board.md for many cards at once, locally and on GitHub, while
+// TestSoakLife plays the story of docs/bots.md for many cards at once, locally and on GitHub, while
 // replicas are killed and their database commands are cut. A person moves some of the cards in between. Each move
 // and comment must happen once, each answer must reach its script, and no move of the person may be undone.
 func TestSoakLife(t *testing.T) {

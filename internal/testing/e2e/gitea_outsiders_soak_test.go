@@ -15,7 +15,7 @@ import (
 )
 
 // TestSoakGiteaOutsiders has the real binary on MongoDB poll a real Gitea, with the triggers and the script of
-// docs/local-board.md.
+// docs/bots.md.
 func TestSoakGiteaOutsiders(t *testing.T) {
 	t.Parallel()
 	gitea := giteatest.StartGitea(t)

@@ -23,7 +23,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// TestSoakGiteaStory plays the story of docs/local-board.md on a real Gitea, with the token scopes that
+// TestSoakGiteaStory plays the story of docs/bots.md on a real Gitea, with the token scopes that
 // docs/gitea.md names. The replica is killed after each answer, and whenever a card has reached Review.
 func TestSoakGiteaStory(t *testing.T) {
 	t.Parallel()

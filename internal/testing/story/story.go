@@ -1,4 +1,4 @@
-// Package story runs the triggers and the script of docs/local-board.md with the built binary, real git and
+// Package story runs the triggers and the script of docs/bots.md with the built binary, real git and
 // the stand-in for GitHub. A test supplies the server and the Person who acts.
 package story
 
@@ -23,7 +23,7 @@ import (
 )
 
 // Page is the manual's page that tells the story.
-const Page = "docs/local-board.md"
+const Page = "docs/bots.md"
 
 // The names that the page uses.
 const (

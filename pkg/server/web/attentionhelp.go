@@ -13,10 +13,10 @@ import (
 // reasonSections has the reasons of failed and held launches that have their own section.
 var reasonSections = map[trigger.Reason]string{
 	trigger.ReasonPoison:       "docs/troubleshooting.md#poison-events",
-	trigger.ReasonStorm:        "docs/launch-control.md#storm-guard",
+	trigger.ReasonStorm:        "docs/reference/launch-control.md#storm-guard",
 	trigger.ReasonPaused:       "docs/triggers.md#pause-disable-or-delete",
-	trigger.ReasonCardLimit:    "docs/launch-control.md#limits",
-	trigger.ReasonRounds:       "docs/launch-control.md#rounds",
+	trigger.ReasonCardLimit:    "docs/reference/launch-control.md#limit-concurrent-runs-and-launches-or-require-approval",
+	trigger.ReasonRounds:       "docs/reference/launch-control.md#rounds",
 	trigger.ReasonOutsider:     "docs/outsiders.md#approve-an-outsiders-text",
 	trigger.ReasonOutsiderEdit: "docs/outsiders.md#approve-an-outsiders-text",
 }
@@ -32,7 +32,7 @@ var stateTroubles = map[trigger.State]ops.TroubleKind{
 // itemSections has the kinds of the inbox's items that their launch's state does not explain.
 var itemSections = map[ops.InboxKind]string{
 	ops.InboxReview:   "docs/reference/boards.md#needs-attention",
-	ops.InboxStranded: "docs/troubleshooting.md#stranded-work",
+	ops.InboxStranded: "docs/reference/runners.md#stranded-work",
 	ops.InboxAbsent:   "docs/agents.md#restart-or-lose-a-runner",
 	ops.InboxDeferred: "docs/agents.md#usage-limits-and-outages",
 }

@@ -218,8 +218,8 @@ func TestManual_IsLinkedFromTheEditorAndItsWarnings(t *testing.T) {
 	require.Equal(t, []string{manual.Address("docs/triggers.md#actors")}, manualLinks(t, between("Warning about", "</p>")))
 	require.Contains(t, manualLinks(t, between("In CEL", "</details>")), manual.Address("docs/triggers.md#cel-expressions"))
 	require.Contains(t, manualLinks(t, between(`class="topics`, "</p>")), manual.Address("docs/plan.md#forecast"))
-	require.Contains(t, manualLinks(t, between("Require approval each time", "</details>")), manual.Address("docs/launch-control.md#limits"))
-	require.Equal(t, []string{manual.Address("docs/launch-control.md#wait-for-blockers")}, manualLinks(t, between("blockers are finished</label>", "</details>")))
+	require.Contains(t, manualLinks(t, between("Require approval each time", "</details>")), manual.Address("docs/reference/launch-control.md#limit-concurrent-runs-and-launches-or-require-approval"))
+	require.Equal(t, []string{manual.Address("docs/reference/launch-control.md#wait-for-blockers")}, manualLinks(t, between("blockers are finished</label>", "</details>")))
 	parts := strings.Split(between(`id="actions"`, `class="yaml"`), `<details id="row-`)[1:]
 	require.Greater(t, len(parts), 5)
 	for _, part := range parts {
@@ -235,9 +235,9 @@ func TestManual_IsLinkedFromProblems(t *testing.T) {
 	s.effect(t, 2, trigger.StateReconcile, nil)
 	s.effect(t, 3, trigger.StateHeld, func(e *trigger.Effect) { e.Reason = trigger.ReasonRounds })
 	require.Subset(t, manualLinks(t, s.as(t, trigger.RoleViewer).get(t, "/w/acme/attention").Body), []string{
-		manual.Address("docs/troubleshooting.md#failed-launches"),
+		manual.Address("docs/troubleshooting.md#retry-a-failed-launch"),
 		manual.Address("docs/troubleshooting.md#unconfirmed-launches"),
-		manual.Address("docs/launch-control.md#rounds"),
+		manual.Address("docs/reference/launch-control.md#rounds"),
 	})
 }
 

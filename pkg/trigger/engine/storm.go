@@ -18,7 +18,7 @@ import (
 )
 
 // stormMinutes is how many of the latest minutes the storm guard remembers
-// (docs/launch-control.md).
+// (docs/reference/launch-control.md).
 const stormMinutes = 5
 
 // stormMinute identifies the matches that count together. Both fields are numbers of minutes.

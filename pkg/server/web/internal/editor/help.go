@@ -23,7 +23,7 @@ var fieldSections = map[string]string{
 	"when":              "docs/triggers.md#cel-expressions",
 	"for":               "docs/time.md#wait-for-time",
 	"idle":              "docs/time.md#inactivity",
-	"wait_for_blockers": "docs/launch-control.md#wait-for-blockers",
+	"wait_for_blockers": "docs/reference/launch-control.md#wait-for-blockers",
 	"outsiders":         "docs/outsiders.md#keep-strangers-from-starting-a-bot",
 
 	"do":              "docs/actions.md",
@@ -39,13 +39,13 @@ var fieldSections = map[string]string{
 	"to_column": "docs/actions.md#promotion",
 	"consume":   "docs/triggers.md#one-shot-labels",
 	"rank":      "docs/triggers.md#one-shot-labels",
-	"on_leave":  "docs/launch-control.md#take-a-card-back",
-	"order":     "docs/launch-control.md#order",
+	"on_leave":  "docs/reference/launch-control.md#cancel-a-launch-by-moving-its-card-back",
+	"order":     "docs/reference/launch-control.md#send-launches-in-order",
 
-	"approve":        "docs/launch-control.md#limits",
-	"rounds":         "docs/launch-control.md#rounds",
-	"max_per_card":   "docs/launch-control.md#limits",
-	"max_per_minute": "docs/launch-control.md#storm-guard",
+	"approve":        "docs/reference/launch-control.md#limit-concurrent-runs-and-launches-or-require-approval",
+	"rounds":         "docs/reference/launch-control.md#rounds",
+	"max_per_card":   "docs/reference/launch-control.md#limit-concurrent-runs-and-launches-or-require-approval",
+	"max_per_minute": "docs/reference/launch-control.md#storm-guard",
 }
 
 const (
