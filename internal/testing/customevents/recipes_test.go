@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,7 +20,9 @@ import (
 // recipe returns a file of the manual. A tenant gets the board that the page assumes.
 func recipe(t *testing.T, title string) string {
 	t.Helper()
-	for _, block := range manual.Read(t, "docs/events.md").Blocks {
+	guide := manual.Read(t, "docs/events.md")
+	reference := manual.Read(t, "docs/reference/custom-events.md")
+	for _, block := range slices.Concat(guide.Blocks, reference.Blocks) {
 		if block.Title == title {
 			require.NotContains(t, block.Text, "boards:", "it would remove the columns of the reader's board")
 			if title == "alertmanager.yml" {

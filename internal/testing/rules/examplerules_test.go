@@ -93,7 +93,7 @@ triggers:
 	}},
 
 	{94, "the guide closes a duplicate", onlyIssues, "", func(w *world) {
-		w.save(strings.ReplaceAll(manual.Example(w.t, "docs/actions.md", "name: reject"), "dropped", "done"))
+		w.save(strings.ReplaceAll(manual.Example(w.t, "docs/tracker-rules.md", "name: reject"), "dropped", "done"))
 		w.open("Crash").label(mona, "duplicate").is("done +duplicate").wasTold("@eve, we are closing this issue.")
 	}},
 

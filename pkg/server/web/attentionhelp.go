@@ -14,7 +14,7 @@ import (
 var reasonSections = map[trigger.Reason]string{
 	trigger.ReasonPoison:       "docs/troubleshooting.md#poison-events",
 	trigger.ReasonStorm:        "docs/reference/launch-control.md#storm-guard",
-	trigger.ReasonPaused:       "docs/triggers.md#pause-disable-or-delete",
+	trigger.ReasonPaused:       "docs/triggers.md#pause-disable-or-delete-a-trigger",
 	trigger.ReasonCardLimit:    "docs/reference/launch-control.md#limit-concurrent-runs-and-launches-or-require-approval",
 	trigger.ReasonRounds:       "docs/reference/launch-control.md#rounds",
 	trigger.ReasonOutsider:     "docs/outsiders.md#approve-an-outsiders-text",
@@ -43,7 +43,7 @@ func troubleSection(t ops.Trouble) string {
 		return problemkind.Of(string(ops.TroubleLabel)).Section
 	}
 	if t.Socket {
-		return "docs/events.md#socket-mode"
+		return "docs/reference/custom-events.md#socket-mode"
 	}
 	return cmp.Or(reasonSections[t.Reason], problemkind.Of(string(t.Kind)).Section)
 }

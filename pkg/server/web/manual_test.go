@@ -215,8 +215,8 @@ func TestManual_IsLinkedFromTheEditorAndItsWarnings(t *testing.T) {
 		part, _, _ := strings.Cut(rest, to)
 		return part
 	}
-	require.Equal(t, []string{manual.Address("docs/triggers.md#actors")}, manualLinks(t, between("Warning about", "</p>")))
-	require.Contains(t, manualLinks(t, between("In CEL", "</details>")), manual.Address("docs/triggers.md#cel-expressions"))
+	require.Equal(t, []string{manual.Address("docs/triggers.md#choose-who-can-fire-a-trigger-and-ignore-bots")}, manualLinks(t, between("Warning about", "</p>")))
+	require.Contains(t, manualLinks(t, between("In CEL", "</details>")), manual.Address("docs/triggers.md#cel-expressions-and-regex-matching"))
 	require.Contains(t, manualLinks(t, between(`class="topics`, "</p>")), manual.Address("docs/plan.md#forecast"))
 	require.Contains(t, manualLinks(t, between("Require approval each time", "</details>")), manual.Address("docs/reference/launch-control.md#limit-concurrent-runs-and-launches-or-require-approval"))
 	require.Equal(t, []string{manual.Address("docs/reference/launch-control.md#wait-for-blockers")}, manualLinks(t, between("blockers are finished</label>", "</details>")))
