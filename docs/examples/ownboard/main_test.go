@@ -39,7 +39,7 @@ the card is assigned to her ObjectId: true, and is still due at 2037-03-31 17:00
 Mona edits her team's triggers at LINK
 Press Enter to stop.
 `, linkText.ReplaceAllString(out.String(), "LINK"))
-	require.Contains(t, out.String(), manual.Example(t, "README.md", "the feed returns"))
+	require.Contains(t, out.String(), manual.Example(t, "docs/embedding.md", "the feed returns"))
 	require.Contains(t, page, "New trigger")
 
 	var columns []string

@@ -12,12 +12,19 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 )
 
-const guide = "docs/your-application-postgres.md"
+// guideBlocks returns the code blocks of the guide, and of the pages that continue it.
+func guideBlocks(t *testing.T) (blocks []manual.Block) {
+	t.Helper()
+	for _, page := range []string{"docs/your-application-postgres.md", "docs/customers.md", "docs/reference/postgres.md"} {
+		blocks = append(blocks, manual.Read(t, page).Blocks...)
+	}
+	return blocks
+}
 
 func TestTheGuidesSQL(t *testing.T) {
 	t.Parallel()
 	unused := map[string]string{}
-	for _, block := range manual.Read(t, guide).Blocks {
+	for _, block := range guideBlocks(t) {
 		if block.Language == "sql" {
 			require.NotContains(t, unused, block.Title)
 			unused[block.Title] = block.Text
@@ -72,7 +79,7 @@ func TestTheGuidesSQL(t *testing.T) {
 // guideSQL returns the guide's block with a title.
 func guideSQL(t *testing.T, title string) string {
 	t.Helper()
-	blocks := manual.Read(t, guide).Blocks
+	blocks := guideBlocks(t)
 	i := slices.IndexFunc(blocks, func(b manual.Block) bool { return b.Language == "sql" && b.Title == title })
 	require.GreaterOrEqual(t, i, 0, title)
 	return blocks[i].Text

@@ -14,7 +14,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// The test follows the steps of "Copy a board with its rules" in docs/your-application.md.
+// The test follows the steps of "Copy a board with its rules" in docs/reference/members.md.
 func TestAnApplicationCopiesABoardWithItsRules(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

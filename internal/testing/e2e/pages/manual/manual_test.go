@@ -64,8 +64,8 @@ func TestManualWithoutScript(t *testing.T) {
 func TestManualKeepsThingsInView(t *testing.T) {
 	t.Parallel()
 	s := start(t)
-	p := browser.Open(t, s.URL+"/manual/ops/deploy")
-	p.See("nav.chapters [aria-current]", "Deployment")
+	p := browser.Open(t, s.URL+"/manual/reference/deployment")
+	p.See("nav.chapters [aria-current]", "Details of a deployment")
 	p.Eval(`const entry = document.querySelector("nav.chapters [aria-current]");
 		if (entry.getBoundingClientRect().bottom > innerHeight) throw new Error("the navigation hides the current page")`)
 	p.Look(browser.Phone)
