@@ -277,8 +277,8 @@ func TestSealKeyQueriesOfTheDocs(t *testing.T) {
 		hook.Token = sealed[1]
 		require.NoError(t, store.Hooks().Save(ctx, hook))
 	}
-	queries := slices.DeleteFunc(documentedQueries(t, "../../docs/ops/security.md"), func(d documented) bool {
-		return d.heading != "Rotate the key"
+	queries := slices.DeleteFunc(documentedQueries(t, "../../docs/reference/access.md"), func(d documented) bool {
+		return d.heading != "Find the secrets of an old key"
 	})
 	require.Len(t, queries, 1)
 	found := make(map[string][]string)

@@ -50,7 +50,7 @@ func TestSoakShards(t *testing.T) {
 	require.NotZero(t, code)
 	require.Contains(t, errOut, "clusterManager")
 	require.NotContains(t, acme.run(chaos.Binary, "schema", "check", "-o", "json"), "tenant_slot", "a rejected command changes nothing")
-	example := manual.Example(t, "docs/ops/scaling.md", "schema shard")
+	example := manual.Example(t, "docs/reference/sharding.md", "schema shard")
 	shard, doctor, _ := strings.Cut(strings.NewReplacer("triggerd ", "", `"$CLUSTER_MANAGER_URI"`, manager).Replace(example), "\n")
 	for range 2 {
 		acme.run(chaos.Binary, strings.Fields(shard)...)

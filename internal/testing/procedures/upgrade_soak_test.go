@@ -79,7 +79,7 @@ func TestSoakUpgradesAndRollbacks(t *testing.T) {
 			return rejected > busyCards
 		})
 		s.upgrade()
-		s.mongosh(upgradePage, "updateMany")
+		s.mongosh("docs/reference/versions.md", "updateMany")
 		s.requireNoLoss()
 	})
 
