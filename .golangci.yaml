@@ -50,15 +50,15 @@ linters:
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the engine builds on these}
             - {pkg: github.com/triggerd/triggerd/internal/provider, desc: providers build on these}
-            - {pkg: github.com/triggerd/triggerd/internal/githubapi, desc: providers build on these}
+            - {pkg: github.com/triggerd/triggerd/internal/provider/githubapi, desc: providers build on these}
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: the runner builds on these}
             - {pkg: github.com/triggerd/triggerd/internal/bench, desc: benchmarks build on these}
         providers:
           files: ["**/internal/{githubapi,provider}/**", "!$test"]
           list-mode: lax
           deny:
-            - {pkg: github.com/triggerd/triggerd/pkg/server/github, desc: GitHub is one provider among others}
-            - {pkg: github.com/triggerd/triggerd/pkg/server/api, desc: the API builds on providers}
+            - {pkg: github.com/triggerd/triggerd/internal/provider/githubsync, desc: GitHub is one provider among others}
+            - {pkg: github.com/triggerd/triggerd/internal/api, desc: the API builds on providers}
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: the server builds on providers}
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: the runner builds on providers}
         convert:
@@ -310,7 +310,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/botcheck
             - github.com/triggerd/triggerd/internal/service/message
             - github.com/triggerd/triggerd/internal/service/signature
-            - github.com/triggerd/triggerd/internal/githubapi$
+            - github.com/triggerd/triggerd/internal/provider/githubapi$
             - github.com/rabbitmq/amqp091-go
             - github.com/triggerd/triggerd/internal/base/task
             - github.com/triggerd/triggerd/internal/text
@@ -323,13 +323,13 @@ linters:
             - {pkg: go.mongodb.org, desc: the server knows stores by their ports}
             - {pkg: github.com/triggerd/triggerd/cmd, desc: imports point one way}
         web:
-          files: ["**/pkg/server/web/*.go", "**/pkg/server/web/internal/**", "!$test"]
+          files: ["**/internal/web/*.go", "**/internal/web/internal/**", "!$test"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: the server has the pages}
             - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: pages call the API}
         editor:
-          files: ["**/pkg/server/web/internal/editor/*.go", "!$test"]
+          files: ["**/internal/web/internal/editor/*.go", "!$test"]
           list-mode: lax
           deny:
             - {pkg: net/http, desc: package web has the handlers}
@@ -360,7 +360,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/match
         api:
-          files: ["**/pkg/server/api/*.go", "!$test"]
+          files: ["**/internal/api/*.go", "!$test"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: a command uses the API without a replica}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/manual"
+	"github.com/triggerd/triggerd/internal/web/manual"
 )
 
 func TestAllPagesButThoseForContributorsAreEmbedded(t *testing.T) {

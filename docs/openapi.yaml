@@ -1,4 +1,4 @@
-# Written by `make docs` from the operations of pkg/server/api.
+# Written by `make docs` from the operations of internal/api.
 components:
   schemas:
     AMQPSpec:

@@ -41,7 +41,7 @@ func TestContainerLicenses(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(out))
 	for _, file := range []string{
-		`Go: LICENSE`, `github.com/triggerd/triggerd: pkg/server/web/assets/\S+LICENSE.txt`,
+		`Go: LICENSE`, `github.com/triggerd/triggerd: internal/web/assets/\S+LICENSE.txt`,
 		`github.com/alecthomas/kong \S+: COPYING`, `go.yaml.in/yaml/v3 \S+: NOTICE`,
 	} {
 		require.Regexp(t, "\n"+file+"\n", string(out))

@@ -9,10 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
+	"github.com/triggerd/triggerd/internal/manage/githubconnect"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
-	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/github/connect"
 )
 
 // A token is sent only for the server that it belongs to, as GitHub's own tool does it.
@@ -71,9 +71,9 @@ func TestTokensForGitHub(t *testing.T) {
 
 // The commonest mistake is an address that GitHub can't reach.
 func TestConnectSaysWhyNoWebhookComes(t *testing.T) {
-	made := api.Connected{Steps: []connect.Step{{Name: "webhook", State: connect.OK, Text: "octo/hello sends Issues"}, {Name: "deliveries", State: connect.Waits, Text: "No webhook has arrived yet"}}}
+	made := api.Connected{Steps: []githubconnect.Step{{Name: "webhook", State: githubconnect.OK, Text: "octo/hello sends Issues"}, {Name: "deliveries", State: githubconnect.Waits, Text: "No webhook has arrived yet"}}}
 	made.Hook.Name = "github"
-	looked := api.Checked{Steps: []connect.Step{{Name: "webhook", State: connect.Failed, Text: "GitHub could not deliver the latest webhook", Do: "Open the port"}, made.Steps[1]}}
+	looked := api.Checked{Steps: []githubconnect.Step{{Name: "webhook", State: githubconnect.Failed, Text: "GitHub could not deliver the latest webhook", Do: "Open the port"}, made.Steps[1]}}
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Method == http.MethodPost:

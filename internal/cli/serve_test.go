@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/clitest"
-	"github.com/triggerd/triggerd/pkg/server/github"
 )
 
 // find returns the first group of what the expression finds.
@@ -67,8 +67,8 @@ func TestServe(t *testing.T) {
 	require.Equal(t, http.StatusOK, status)
 	require.JSONEq(t, `{"items":[]}`, body)
 	status, body = ask(t, http.MethodPost, base+hook, []byte("{}"), map[string]string{
-		"Content-Type": "application/json", github.HeaderEvent: "ping", github.HeaderDelivery: "1",
-		github.HeaderSignature: github.Sign([]byte(clitest.FileHookSecret), []byte("{}")),
+		"Content-Type": "application/json", githubsync.HeaderEvent: "ping", githubsync.HeaderDelivery: "1",
+		githubsync.HeaderSignature: githubsync.Sign([]byte(clitest.FileHookSecret), []byte("{}")),
 	})
 	require.Equal(t, http.StatusOK, status)
 	require.JSONEq(t, `{"status":"pong"}`, body)
@@ -146,8 +146,8 @@ func TestServeKeepsEverything(t *testing.T) {
 		require.Contains(t, body, "implementer")
 	}
 	status, _ := ask(t, http.MethodPost, url+hook, []byte("{}"), map[string]string{
-		"Content-Type": "application/json", github.HeaderEvent: "ping", github.HeaderDelivery: "1",
-		github.HeaderSignature: github.Sign([]byte(clitest.FileHookSecret), []byte("{}")),
+		"Content-Type": "application/json", githubsync.HeaderEvent: "ping", githubsync.HeaderDelivery: "1",
+		githubsync.HeaderSignature: githubsync.Sign([]byte(clitest.FileHookSecret), []byte("{}")),
 	})
 	require.Equal(t, http.StatusOK, status, "the hook's secret opens")
 	stop(p)

@@ -228,7 +228,7 @@ func tourWebhook(t *testing.T, page string) {
 	t.Helper()
 	port := strconv.Itoa(freeport.Port(t))
 	sh := newReaderShell(t)
-	for _, name := range []string{"docs/examples/bot.py", "docs/examples/triggers.yaml", "pkg/server/github/payloads/issues.opened.json"} {
+	for _, name := range []string{"docs/examples/bot.py", "docs/examples/triggers.yaml", "internal/provider/githubsync/payloads/issues.opened.json"} {
 		text, err := os.ReadFile(filepath.Join(manual.Root(t), name))
 		require.NoError(t, err)
 		sh.write(t, name, regexp.MustCompile(`\b9000\b`).ReplaceAllString(string(text), port))

@@ -3,7 +3,7 @@ package provider
 import (
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/text/checktext"
+	"github.com/triggerd/triggerd/internal/provider/checktext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

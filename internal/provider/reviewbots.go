@@ -3,8 +3,8 @@ package provider
 import (
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/provider/checktext"
 	"github.com/triggerd/triggerd/internal/text/address"
-	"github.com/triggerd/triggerd/internal/text/checktext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

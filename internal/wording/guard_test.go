@@ -17,32 +17,32 @@ import (
 
 // foreignText lists the files that may match on prose, because it is not triggerd's.
 var foreignText = []string{
-	"internal/base/rest/rest.go",            // the forges' words for a rate limit
-	"internal/cli/kongerror.go",             // kong
-	"internal/text/instant/instant.go",      // typed times
-	"internal/githubapi/client.go",          // GitHub
-	"internal/githubapi/details.go",         // a query in GraphQL
-	"internal/githubapi/graphql.go",         // GitHub
-	"pkg/server/github/writeback/posts.go",  // GitHub
-	"internal/provider/gitea/checks.go",     // the header Content-Range
-	"internal/provider/linear/client.go",    // the types of Linear's errors
-	"internal/provider/report.go",           // the marker in comments on trackers, which is a format
-	"internal/runner/deliver/pull.go",       // the footer of a description, which is a format
-	"internal/runner/deliver/push.go",       // git push
-	"internal/runner/deliver/rejections.go", // the remotes of git push
-	"internal/runner/git/lfs.go",            // the pointers of Git LFS
-	"internal/runner/git/ssh.go",            // ssh -G
-	"internal/runner/project/java.go",       // mvn --version
-	"internal/runner/project/manifest.go",   // the placeholder of npm init
-	"internal/text/nesting/yaml.go",         // the YAML parser at its own limit
-	"internal/runner/project/node.go",       // yarn.lock
-	"internal/runner/worktree/history.go",   // the trailers of commits
-	"internal/text/checktext/checktext.go",  // the statuses of other services
-	"internal/text/yamlinput/yamlinput.go",  // the YAML parser
-	"pkg/trigger/match/when.go",             // the CEL compiler
-	"pkg/launch/failure.go",                 // crypto/tls
-	"pkg/server/config/messages.go",         // huma
-	"pkg/tracker/typed.go",                  // what mail programs add to a reply
+	"internal/base/rest/rest.go",                      // the forges' words for a rate limit
+	"internal/cli/kongerror.go",                       // kong
+	"internal/text/instant/instant.go",                // typed times
+	"internal/provider/githubapi/client.go",           // GitHub
+	"internal/provider/githubapi/details.go",          // a query in GraphQL
+	"internal/provider/githubapi/graphql.go",          // GitHub
+	"internal/provider/githubsync/writeback/posts.go", // GitHub
+	"internal/provider/gitea/checks.go",               // the header Content-Range
+	"internal/provider/linear/client.go",              // the types of Linear's errors
+	"internal/provider/report.go",                     // the marker in comments on trackers, which is a format
+	"internal/runner/deliver/pull.go",                 // the footer of a description, which is a format
+	"internal/runner/deliver/push.go",                 // git push
+	"internal/runner/deliver/rejections.go",           // the remotes of git push
+	"internal/runner/git/lfs.go",                      // the pointers of Git LFS
+	"internal/runner/git/ssh.go",                      // ssh -G
+	"internal/runner/project/java.go",                 // mvn --version
+	"internal/runner/project/manifest.go",             // the placeholder of npm init
+	"internal/text/nesting/yaml.go",                   // the YAML parser at its own limit
+	"internal/runner/project/node.go",                 // yarn.lock
+	"internal/runner/worktree/history.go",             // the trailers of commits
+	"internal/provider/checktext/checktext.go",        // the statuses of other services
+	"internal/text/yamlinput/yamlinput.go",            // the YAML parser
+	"pkg/trigger/match/when.go",                       // the CEL compiler
+	"pkg/launch/failure.go",                           // crypto/tls
+	"internal/manage/config/messages.go",              // huma
+	"pkg/tracker/typed.go",                            // what mail programs add to a reply
 }
 
 var (

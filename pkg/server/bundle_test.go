@@ -13,11 +13,11 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/pipenet"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -168,9 +168,9 @@ func (b *bundle) request(t *testing.T, d delivery) *http.Request {
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, b.URL+path, bytes.NewReader(d.body))
 	require.NoError(t, err)
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(github.HeaderEvent, or(d.event, "issues"))
-	req.Header.Set(github.HeaderDelivery, or(d.id, uuid.NewString()))
-	req.Header.Set(github.HeaderSignature, github.Sign([]byte(or(d.secret, servertest.HookSecret)), d.body))
+	req.Header.Set(githubsync.HeaderEvent, or(d.event, "issues"))
+	req.Header.Set(githubsync.HeaderDelivery, or(d.id, uuid.NewString()))
+	req.Header.Set(githubsync.HeaderSignature, githubsync.Sign([]byte(or(d.secret, servertest.HookSecret)), d.body))
 	if d.edit != nil {
 		d.edit(req)
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/manage/githubconnect"
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -84,26 +84,26 @@ func TestRequestsOfStrangersAreNoFaultAndHideNone(t *testing.T) {
 	viewer := b.token(t, "acme")
 	send := func(webhook int, secret string) {
 		b.deliver(t, delivery{event: "ping", body: servertest.Payload(t, "ping"), secret: secret, edit: func(r *http.Request) {
-			r.Header.Set(github.HeaderWebhook, strconv.Itoa(webhook))
+			r.Header.Set(githubsync.HeaderWebhook, strconv.Itoa(webhook))
 		}})
 	}
-	state := func() connect.State {
+	state := func() githubconnect.State {
 		return as[api.Checked](t, 200, b.get(t, viewer, "/v1/tenants/acme/hooks/"+servertest.HookID+"/check?lately=true")).Steps[0].State
 	}
 	send(1, "guessed")
 	b.latest(t, viewer, 1)
-	require.Equal(t, connect.Waits, state())
+	require.Equal(t, githubconnect.Waits, state())
 	send(77, "")
 	b.latest(t, viewer, 2)
-	require.Equal(t, connect.OK, state())
+	require.Equal(t, githubconnect.OK, state())
 	send(77, "an old one")
 	b.latest(t, viewer, 3)
-	require.Equal(t, connect.Failed, state())
+	require.Equal(t, githubconnect.Failed, state())
 	for range 25 {
 		send(1, "guessed")
 	}
 	b.latest(t, viewer, 22)
-	require.Equal(t, connect.Failed, state())
+	require.Equal(t, githubconnect.Failed, state())
 }
 
 // What can't be written is written later, also by a replica that stops.

@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	githubprovider "github.com/triggerd/triggerd/internal/provider/github"
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/server/github"
 )
 
 // readSlack is how many bytes may be read beyond the limit.
@@ -60,9 +60,9 @@ func TestTooLargeBodies(t *testing.T) {
 			req := httptest.NewRequest(http.MethodPost, "/v1/tenants/acme/hooks/"+servertest.HookID, body)
 			req.ContentLength = c.length
 			req.Header.Set("Content-Type", "application/json")
-			req.Header.Set(github.HeaderEvent, c.event)
-			req.Header.Set(github.HeaderDelivery, uuid.NewString())
-			req.Header.Set(github.HeaderSignature, github.Sign([]byte(servertest.HookSecret), nil))
+			req.Header.Set(githubsync.HeaderEvent, c.event)
+			req.Header.Set(githubsync.HeaderDelivery, uuid.NewString())
+			req.Header.Set(githubsync.HeaderSignature, githubsync.Sign([]byte(servertest.HookSecret), nil))
 			w := httptest.NewRecorder()
 			b.server.http.Handler.ServeHTTP(w, req)
 			a := answer{w.Code, w.Header(), w.Body.String()}
@@ -157,7 +157,7 @@ func TestE6_BodiesInFlightAreBounded(t *testing.T) {
 			return 0, io.ErrUnexpectedEOF
 		}))
 		req.ContentLength = githubprovider.IssueMaxBytes
-		req.Header.Set(github.HeaderEvent, "issues")
+		req.Header.Set(githubsync.HeaderEvent, "issues")
 		all.Go(func() { b.server.http.Handler.ServeHTTP(httptest.NewRecorder(), req) })
 		<-held
 	}

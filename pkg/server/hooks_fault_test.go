@@ -13,9 +13,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -218,7 +218,7 @@ func TestAHookWhoseSecretCannotBeOpened(t *testing.T) {
 			}
 		}
 		requireUnavailable(t, b.deliver(t, delivery{body: servertest.Payload(t, "ping"), event: "ping", edit: func(r *http.Request) {
-			r.Header.Set(github.HeaderSignature, github.Sign(nil, servertest.Payload(t, "ping")))
+			r.Header.Set(githubsync.HeaderSignature, githubsync.Sign(nil, servertest.Payload(t, "ping")))
 		}}))
 		require.Empty(t, b.Events(t), i)
 	}

@@ -15,10 +15,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -143,7 +143,7 @@ func TestRealPayloadsEndTheSameInAnyOrder(t *testing.T) {
 		for i, fields := range all {
 			fields["repository"].(map[string]any)["id"] = n + 1 // each order has cards of its own
 			body := marshal(t, fields)
-			d, err := github.ParseIssue(body)
+			d, err := githubsync.ParseIssue(body)
 			require.NoError(t, err)
 			cards[d.CardID("acme")] = true
 			ds = append(ds, delivery{id: uuid1(d.Issue.UpdatedAt.Add(time.Duration(i)*time.Millisecond), n), body: body})
@@ -198,7 +198,7 @@ func TestEachLabelFiresOnceInAnyOrder(t *testing.T) {
 	for n := range orders {
 		set := labels[:1+r.IntN(len(labels))]
 		ds := labelling(t, r, n+1, set)
-		d, err := github.ParseIssue(ds[0].body)
+		d, err := githubsync.ParseIssue(ds[0].body)
 		require.NoError(t, err)
 		for _, l := range set {
 			want["sub-"+l] = append(want["sub-"+l], d.CardID("acme"))

@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -45,16 +45,16 @@ func TestHookAnswers(t *testing.T) {
 		{"another unused event", delivery{event: "issue_comment", body: servertest.Payload(t, "issue_comment.created")}, 202, "issue_comment"},
 		{"unused action", delivery{body: []byte(`{"action":"typed","issue":{"labels":7}}`)}, 202, "not used"},
 
-		{"no signature", delivery{body: opened, edit: header(github.HeaderSignature, "")}, 401, github.HeaderSignature},
-		{"no signature, ping", delivery{event: "ping", body: servertest.Payload(t, "ping"), edit: header(github.HeaderSignature, "")}, 401, github.HeaderSignature},
-		{"bad signature", delivery{body: opened, edit: header(github.HeaderSignature, "sha256="+strings.Repeat("0", 64))}, 401, github.HeaderSignature},
+		{"no signature", delivery{body: opened, edit: header(githubsync.HeaderSignature, "")}, 401, githubsync.HeaderSignature},
+		{"no signature, ping", delivery{event: "ping", body: servertest.Payload(t, "ping"), edit: header(githubsync.HeaderSignature, "")}, 401, githubsync.HeaderSignature},
+		{"bad signature", delivery{body: opened, edit: header(githubsync.HeaderSignature, "sha256="+strings.Repeat("0", 64))}, 401, githubsync.HeaderSignature},
 		{"signature without scheme", delivery{body: opened, edit: func(r *http.Request) {
-			r.Header.Set(github.HeaderSignature, strings.TrimPrefix(r.Header.Get(github.HeaderSignature), "sha256="))
-		}}, 401, github.HeaderSignature},
-		{"signature of another body", delivery{body: opened, edit: header(github.HeaderSignature, github.Sign([]byte(servertest.HookSecret), opened[:len(opened)-1]))}, 401, github.HeaderSignature},
-		{"signature by the tenant's other hook", delivery{body: opened, secret: servertest.SecondSecret}, 401, github.HeaderSignature},
-		{"signature by another tenant's hook", delivery{body: opened, secret: servertest.OtherSecret}, 401, github.HeaderSignature},
-		{"signature by nothing", delivery{body: opened, edit: header(github.HeaderSignature, github.Sign(nil, opened))}, 401, github.HeaderSignature},
+			r.Header.Set(githubsync.HeaderSignature, strings.TrimPrefix(r.Header.Get(githubsync.HeaderSignature), "sha256="))
+		}}, 401, githubsync.HeaderSignature},
+		{"signature of another body", delivery{body: opened, edit: header(githubsync.HeaderSignature, githubsync.Sign([]byte(servertest.HookSecret), opened[:len(opened)-1]))}, 401, githubsync.HeaderSignature},
+		{"signature by the tenant's other hook", delivery{body: opened, secret: servertest.SecondSecret}, 401, githubsync.HeaderSignature},
+		{"signature by another tenant's hook", delivery{body: opened, secret: servertest.OtherSecret}, 401, githubsync.HeaderSignature},
+		{"signature by nothing", delivery{body: opened, edit: header(githubsync.HeaderSignature, githubsync.Sign(nil, opened))}, 401, githubsync.HeaderSignature},
 
 		{"empty body", delivery{body: nil}, 400, "not JSON"},
 		{"not JSON", delivery{body: []byte("payload=%7B%7D")}, 400, "not JSON"},
@@ -78,12 +78,12 @@ func TestHookAnswers(t *testing.T) {
 		{"no content type", delivery{body: opened, edit: header("Content-Type", "")}, 415, "Content-Type"},
 		{"malformed content type", delivery{body: opened, edit: header("Content-Type", "application/json; s3cret")}, 415, "Content-Type"},
 
-		{"no delivery id", delivery{body: opened, edit: header(github.HeaderDelivery, "")}, 400, github.HeaderDelivery},
-		{"odd delivery id", delivery{body: opened, id: "s3cret'{$ne}"}, 400, github.HeaderDelivery},
-		{"long delivery id", delivery{body: opened, id: strings.Repeat("a", 101)}, 400, github.HeaderDelivery},
-		{"odd delivery id, ping", delivery{event: "ping", body: servertest.Payload(t, "ping"), id: "a b"}, 400, github.HeaderDelivery},
-		{"no event", delivery{body: opened, edit: header(github.HeaderEvent, "")}, 400, github.HeaderEvent},
-		{"odd event", delivery{body: opened, event: "s3cret-x'{$ne}"}, 400, github.HeaderEvent},
+		{"no delivery id", delivery{body: opened, edit: header(githubsync.HeaderDelivery, "")}, 400, githubsync.HeaderDelivery},
+		{"odd delivery id", delivery{body: opened, id: "s3cret'{$ne}"}, 400, githubsync.HeaderDelivery},
+		{"long delivery id", delivery{body: opened, id: strings.Repeat("a", 101)}, 400, githubsync.HeaderDelivery},
+		{"odd delivery id, ping", delivery{event: "ping", body: servertest.Payload(t, "ping"), id: "a b"}, 400, githubsync.HeaderDelivery},
+		{"no event", delivery{body: opened, edit: header(githubsync.HeaderEvent, "")}, 400, githubsync.HeaderEvent},
+		{"odd event", delivery{body: opened, event: "s3cret-x'{$ne}"}, 400, githubsync.HeaderEvent},
 
 		{"long login", delivery{body: servertest.Changed(t, "issues.opened", map[string]any{"issue.user.login": "s3cret" + strings.Repeat("m", tracker.TextMaxBytes)})}, 422, "actor"},
 		{"long address", delivery{body: servertest.Changed(t, "issues.opened", map[string]any{"repository.html_url": "https://github.com/s3cret" + strings.Repeat("u", tracker.TextMaxBytes)})}, 422, "external"},
@@ -135,7 +135,7 @@ func names(key string, n int) (list []any) {
 func TestUnknownHooksLookAlike(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	unsigned := func(r *http.Request) { r.Header.Del(github.HeaderSignature) }
+	unsigned := func(r *http.Request) { r.Header.Del(githubsync.HeaderSignature) }
 	want := b.deliver(t, delivery{hook: "nothing", body: servertest.Payload(t, "ping"), event: "ping"})
 	require.Equal(t, http.StatusNotFound, want.Status)
 	want.problem(t)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -15,13 +15,13 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -132,11 +132,11 @@ func (c *community) poll(issue *githubtest.Issue) {
 	t, ctx := c.t, c.t.Context()
 	t.Helper()
 	client := githubapi.New(c.Client.Transport, c.gh.URL, githubtest.Token)
-	found := &github.Found{At: c.now(), Since: c.began}
+	found := &githubsync.Found{At: c.now(), Since: c.began}
 	var err error
 	found.Repository, err = client.Repository(ctx, "octo/hello")
 	require.NoError(t, err)
-	found.Issue, err = githubapi.Issue[*github.Issue](ctx, client, "octo/hello", int64(issue.Number))
+	found.Issue, err = githubapi.Issue[*githubsync.Issue](ctx, client, "octo/hello", int64(issue.Number))
 	require.NoError(t, err)
 	recent, err := client.Recent(ctx, []string{issue.NodeID}, "", c.began)
 	require.NoError(t, err)
@@ -144,7 +144,7 @@ func (c *community) poll(issue *githubtest.Issue) {
 	hook, err := c.Mem.Hooks().Get(ctx, "acme", servertest.HookID)
 	require.NoError(t, err)
 	card, _ := tracker.CardGet(ctx, c.Mem, "acme", found.CardID("acme"))
-	mapping := github.NewMapping(hook, nil)
+	mapping := githubsync.NewMapping(hook, nil)
 	report := found.Report("", mapping, githubapi.Details{})
 	now, err := mirror.SnapshotOf(report)
 	require.NoError(t, err)

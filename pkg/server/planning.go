@@ -5,10 +5,10 @@ import (
 	"context"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -53,10 +53,10 @@ func (o *outward) readGitHubIssue(ctx context.Context, hook *trigger.Hook, x *tr
 	if err != nil {
 		return nil, err
 	}
-	issue, err := githubapi.Issue[github.Issue](ctx, client, x.Repo, x.Number)
+	issue, err := githubapi.Issue[githubsync.Issue](ctx, client, x.Repo, x.Number)
 	if err != nil {
 		return nil, err
 	}
-	snapshot := github.IssueDelivery{Issue: &issue, Repository: &github.Repository{FullName: x.Repo}}
+	snapshot := githubsync.IssueDelivery{Issue: &issue, Repository: &githubsync.Repository{FullName: x.Repo}}
 	return &snapshot.Change("").Issue, nil
 }

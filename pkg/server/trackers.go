@@ -6,16 +6,16 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/manage/githubconnect"
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/provider/github"
+	"github.com/triggerd/triggerd/internal/provider/githubsync/follow"
+	"github.com/triggerd/triggerd/internal/provider/githubsync/webhook"
+	"github.com/triggerd/triggerd/internal/provider/githubsync/writeback"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/outbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/provider/socket"
-	"github.com/triggerd/triggerd/pkg/server/github/connect"
-	"github.com/triggerd/triggerd/pkg/server/github/follow"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
-	"github.com/triggerd/triggerd/pkg/server/github/writeback"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -23,7 +23,7 @@ import (
 
 // wireTrackers creates the parts that all providers share, and plugs GitHub into them: the webhook handler,
 // and with Params.Trackers the scheduler of polls and the checker of connections, which it returns.
-func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, *connect.Connector) {
+func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, *githubconnect.Connector) {
 	p, board := &s.p, s.engine.Board
 	s.webhooks = inbound.New(inbound.Params{
 		Cards: inbound.Cards{Store: p.Store, Board: board}, Sealer: p.Sealer, Logger: p.Logger, Tracer: p.Tracer,
@@ -53,11 +53,11 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 	})
 	checker := &connection.Checker{
 		Store: p.Store, Sealer: p.Sealer, Transport: p.Trackers, PublicURL: s.base, PollEvery: cmp.Or(p.Timing.GitHubPoll, p.Timing.GitHubEvery),
-		Cache: new(connection.Cache), Own: map[string]func(*connection.Check) connection.Inspector{github.Name: connect.Inspector(s.access)},
+		Cache: new(connection.Cache), Own: map[string]func(*connection.Check) connection.Inspector{github.Name: githubconnect.Inspector(s.access)},
 		UnmeteredPoll: p.Timing.UnmeteredPoll,
 	}
 	s.polls.RefreshAccess = checker.Refresh
-	return checker, &connect.Connector{Store: p.Store, Access: s.access, Transport: p.Trackers}
+	return checker, &githubconnect.Connector{Store: p.Store, Access: s.access, Transport: p.Trackers}
 }
 
 // outward executes the rows in the lanes of hooks.

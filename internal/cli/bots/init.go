@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/api/workflow"
 	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/cli/internal/build"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
@@ -25,8 +27,6 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/projecturl"
-	"github.com/triggerd/triggerd/internal/workflow"
-	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/api/workflow"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/connecting"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/address"
-	"github.com/triggerd/triggerd/internal/workflow"
-	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -3,7 +3,7 @@ package connections
 import (
 	"github.com/alecthomas/kong"
 
-	"github.com/triggerd/triggerd/internal/text/checktext"
+	"github.com/triggerd/triggerd/internal/provider/checktext"
 )
 
 // checkNames is like names, but a comma in parentheses belongs to its name.

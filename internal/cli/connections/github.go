@@ -10,13 +10,13 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/connecting"
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/manage/githubconnect"
 	"github.com/triggerd/triggerd/internal/provider/github"
-	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/github/connect"
 )
 
 // GitHubCmd is `triggerd github`.
@@ -78,20 +78,20 @@ func (c *githubConnectCmd) Run(ctx context.Context, std output.Streams) error {
 }
 
 // whatToFollow reads the arguments. What has no address is on the server that GH_HOST names, if it does.
-func (c *githubConnectCmd) whatToFollow() (*connect.Follow, error) {
-	follow, err := connect.ParseFollow(c.Follow)
+func (c *githubConnectCmd) whatToFollow() (*githubconnect.Follow, error) {
+	follow, err := githubconnect.ParseFollow(c.Follow)
 	if host := os.Getenv(github.HostEnv); err == nil && host != "" && !follow.HasAddress {
 		for i := range c.Follow {
 			c.Follow[i] = "https://" + host + "/" + c.Follow[i]
 		}
-		follow, err = connect.ParseFollow(c.Follow)
+		follow, err = githubconnect.ParseFollow(c.Follow)
 	}
 	return &follow, err
 }
 
 // gitHubToken returns the token for the server of what is followed; "" if there is none. No other server
 // may get it.
-func gitHubToken(std output.Streams, follow *connect.Follow) (string, error) {
+func gitHubToken(std output.Streams, follow *githubconnect.Follow) (string, error) {
 	if len(follow.Owners()) == 0 {
 		return "", nil // the board only gets webhooks
 	}

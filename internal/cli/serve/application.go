@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/triggerd/triggerd/pkg/server/web"
+	"github.com/triggerd/triggerd/internal/web"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/pkg/server/web"
+	"github.com/triggerd/triggerd/internal/web"
 )
 
 func TestApplicationFlagsNameTheWrongOne(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/cli/internal/build"
@@ -27,13 +28,12 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/storage"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server"
-	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -175,11 +175,11 @@ func (d *demo) applyFile(ctx context.Context, text string) error {
 
 // play sends the delivery twice, and shows what it does.
 func (d *demo) play(ctx context.Context) error {
-	payloads, err := github.Payloads()
+	payloads, err := githubsync.Payloads()
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(payloads, func(p github.Payload) bool { return p.Name == demoDelivery })
+	at := slices.IndexFunc(payloads, func(p githubsync.Payload) bool { return p.Name == demoDelivery })
 	if at < 0 {
 		return fmt.Errorf("the delivery %s does not ship with this build", demoDelivery)
 	}
@@ -196,7 +196,7 @@ func (d *demo) play(ctx context.Context) error {
 }
 
 // deliver sends one delivery and follows it to its outcomes.
-func (d *demo) deliver(ctx context.Context, p github.Payload, id, what string) error {
+func (d *demo) deliver(ctx context.Context, p githubsync.Payload, id, what string) error {
 	status, answer, err := d.post(ctx, p, id)
 	if err != nil {
 		return err
@@ -220,16 +220,16 @@ func (d *demo) deliver(ctx context.Context, p github.Payload, id, what string) e
 	return d.follow(ctx)
 }
 
-func (d *demo) post(ctx context.Context, p github.Payload, id string) (int, inbound.Answer, error) {
+func (d *demo) post(ctx context.Context, p githubsync.Payload, id string) (int, inbound.Answer, error) {
 	url := fmt.Sprintf("http://%s/v1/tenants/%s/hooks/github", d.replica.Addr(), d.tenant)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(p.Body))
 	if err != nil {
 		return 0, inbound.Answer{}, err
 	}
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(github.HeaderEvent, p.Event)
-	req.Header.Set(github.HeaderDelivery, id)
-	req.Header.Set(github.HeaderSignature, github.Sign([]byte(d.secret), p.Body))
+	req.Header.Set(githubsync.HeaderEvent, p.Event)
+	req.Header.Set(githubsync.HeaderDelivery, id)
+	req.Header.Set(githubsync.HeaderSignature, githubsync.Sign([]byte(d.secret), p.Body))
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return 0, inbound.Answer{}, fmt.Errorf("delivery %s: %w", p.Name, err)

@@ -6,11 +6,11 @@ import (
 	"io"
 	"net/url"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
 	"github.com/triggerd/triggerd/internal/example"
-	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 // DemoCommands are the commands of another group that the demo shows.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/base/smallfile"
-	"github.com/triggerd/triggerd/pkg/server/web"
+	"github.com/triggerd/triggerd/internal/web"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

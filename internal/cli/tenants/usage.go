@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
-	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 var usageColumns = []output.Column{{Head: "MONTH", Path: "month"}, {Head: "MEMBER RUNS", Path: "member_runs"}}

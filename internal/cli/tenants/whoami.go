@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 // WhoamiCmd is `triggerd whoami`.

@@ -9,8 +9,8 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/provider/checktext"
 	"github.com/triggerd/triggerd/internal/text/address"
-	"github.com/triggerd/triggerd/internal/text/checktext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/checktext"
 	"github.com/triggerd/triggerd/internal/text/address"
-	"github.com/triggerd/triggerd/internal/text/checktext"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"

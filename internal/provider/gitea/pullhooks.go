@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/text/checktext"
+	"github.com/triggerd/triggerd/internal/provider/checktext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -1,6 +1,6 @@
 // Package github authenticates the webhooks of GitHub, and has what the runner and `triggerd init` need of it:
 // detection, publishing and advice on tokens (publisher.go). Its translation, polling and checks have released
-// names, and so are in pkg/server/github, which plugs them into packages inbound, poll and connection.
+// names, and so are in internal/provider/githubsync, which plugs them into packages inbound, poll and connection.
 package github
 
 import (

@@ -17,9 +17,9 @@ import (
 	"go.mongodb.org/mongo-driver/v2/event"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
-	"github.com/triggerd/triggerd/pkg/server/github"
 )
 
 // fixtureFile was written by the released binary of format 1: see record_soak_test.go.
@@ -185,7 +185,7 @@ func (c client) send(t *testing.T, method, path string, body any, headers ...str
 	require.NoError(t, err)
 	req.Header.Set("Authorization", "Bearer "+c.token)
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(github.HeaderSignature, github.Sign([]byte(hookSecret), text))
+	req.Header.Set(githubsync.HeaderSignature, githubsync.Sign([]byte(hookSecret), text))
 	for i := 0; i < len(headers); i += 2 {
 		req.Header.Set(headers[i], headers[i+1])
 	}
@@ -230,5 +230,5 @@ func (c client) deliver(t *testing.T, f *fixture, id, action, label string, i is
 	if label != "" {
 		body["label"] = labelOf(label)
 	}
-	return c.send(t, http.MethodPost, "/v1/tenants/acme/hooks/"+f.UUIDs["hooks/github"], body, github.HeaderEvent, "issues", github.HeaderDelivery, id)
+	return c.send(t, http.MethodPost, "/v1/tenants/acme/hooks/"+f.UUIDs["hooks/github"], body, githubsync.HeaderEvent, "issues", githubsync.HeaderDelivery, id)
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -153,7 +153,7 @@ var stories = []story{
 			}))
 			require.NoError(w.t, w.store.Hooks().Save(w.t.Context(), &trigger.Hook{
 				TenantID: tenant, ID: "hook", Revision: 1, Secret: "s",
-				HookSpec: trigger.HookSpec{Provider: github.Provider, BoardID: "b1", Columns: trigger.HookColumns{Open: "open", Closed: "done"}},
+				HookSpec: trigger.HookSpec{Provider: githubsync.Provider, BoardID: "b1", Columns: trigger.HookColumns{Open: "open", Closed: "done"}},
 			}))
 			w.bot("bot")
 			w.subscribe("s1", "bot", func(s *trigger.Subscription) { s.If = trigger.Conditions{} })
@@ -228,9 +228,9 @@ func fetchAndWork(ctx context.Context, w *world, r *replica) error {
 func deliver(ctx context.Context, w *world, r *replica) error {
 	payload := servertest.Payload(w.t, "issues.opened")
 	req := httptest.NewRequestWithContext(ctx, http.MethodPost, "/v1/tenants/"+tenant+"/hooks/hook", bytes.NewReader(payload))
-	req.Header.Set(github.HeaderEvent, "issues")
-	req.Header.Set(github.HeaderDelivery, "72d3162e-cc78-11e3-81ab-4c9367dc0958")
-	req.Header.Set(github.HeaderSignature, github.Sign([]byte("s"), payload))
+	req.Header.Set(githubsync.HeaderEvent, "issues")
+	req.Header.Set(githubsync.HeaderDelivery, "72d3162e-cc78-11e3-81ab-4c9367dc0958")
+	req.Header.Set(githubsync.HeaderSignature, githubsync.Sign([]byte("s"), payload))
 	req.Header.Set("Content-Type", "application/json")
 	mux := http.NewServeMux()
 	mux.Handle("POST "+inbound.Route, r.hooks)

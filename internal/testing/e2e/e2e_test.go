@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
@@ -26,7 +27,6 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -63,30 +63,30 @@ func newBot(t *testing.T) *bot {
 }
 
 // request builds a signed delivery.
-func request(t *testing.T, addr, hook string, p github.Payload, id string, body io.Reader) *http.Request {
+func request(t *testing.T, addr, hook string, p githubsync.Payload, id string, body io.Reader) *http.Request {
 	t.Helper()
 	req, err := newRequest(t.Context(), addr, hook, p, id, body)
 	require.NoError(t, err)
 	return req
 }
 
-func newRequest(ctx context.Context, addr, hook string, p github.Payload, id string, body io.Reader) (*http.Request, error) {
+func newRequest(ctx context.Context, addr, hook string, p githubsync.Payload, id string, body io.Reader) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+addr+hook, body)
 	if err != nil {
 		return nil, err
 	}
 	req.ContentLength = int64(len(p.Body))
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(github.HeaderEvent, p.Event)
-	req.Header.Set(github.HeaderDelivery, id)
-	req.Header.Set(github.HeaderSignature, github.Sign([]byte(secret), p.Body))
+	req.Header.Set(githubsync.HeaderEvent, p.Event)
+	req.Header.Set(githubsync.HeaderDelivery, id)
+	req.Header.Set(githubsync.HeaderSignature, githubsync.Sign([]byte(secret), p.Body))
 	return req, nil
 }
 
 var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: wait.Deadline}
 
 // deliver sends a delivery and returns the answer's status and body.
-func deliver(t *testing.T, addr, hook string, p github.Payload, id string) (int, map[string]any) {
+func deliver(t *testing.T, addr, hook string, p githubsync.Payload, id string) (int, map[string]any) {
 	t.Helper()
 	resp, err := client.Do(request(t, addr, hook, p, id, bytes.NewReader(p.Body)))
 	require.NoError(t, err)
@@ -97,11 +97,11 @@ func deliver(t *testing.T, addr, hook string, p github.Payload, id string) (int,
 }
 
 // payloads returns Octokit's examples with the names of the demo's payloads.
-func payloads(t *testing.T) map[string]github.Payload {
+func payloads(t *testing.T) map[string]githubsync.Payload {
 	t.Helper()
-	list, err := github.Payloads()
+	list, err := githubsync.Payloads()
 	require.NoError(t, err)
-	out := make(map[string]github.Payload)
+	out := make(map[string]githubsync.Payload)
 	for _, p := range list {
 		p.Body = npm.Payload(t, p.Name)
 		out[p.Name] = p

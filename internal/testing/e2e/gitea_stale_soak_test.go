@@ -13,10 +13,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/story"
+	"github.com/triggerd/triggerd/internal/web/gallery"
 )
 
 // TestSoakGiteaStaleBot runs the gallery's stale bot on a real Gitea, with seconds for days, and follows a due date.

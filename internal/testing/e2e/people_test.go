@@ -16,8 +16,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	api "github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -217,7 +217,7 @@ func (c *chaosTest) call(r call, out any) (status int) {
 	var req *http.Request
 	var err error
 	if r.hook != "" {
-		req, err = newRequest(ctx, strings.TrimPrefix(c.url, "http://"), r.hook, github.Payload{Event: "issues", Body: body}, r.key, bytes.NewReader(body))
+		req, err = newRequest(ctx, strings.TrimPrefix(c.url, "http://"), r.hook, githubsync.Payload{Event: "issues", Body: body}, r.key, bytes.NewReader(body))
 	} else {
 		req, err = http.NewRequestWithContext(ctx, r.method, c.url+api.Path(append([]string{"tenants", "acme"}, r.path...)...), bytes.NewReader(body))
 	}

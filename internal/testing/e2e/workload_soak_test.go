@@ -21,10 +21,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -202,9 +202,9 @@ func (w *workload) issue(n int) {
 		"issue":{"number":%[1]d,"node_id":"I_%[1]d","title":"issue %[1]d","state":"open","user":%[3]s,"author_association":"OWNER","assignees":[],
 		"labels":[{"id":1,"name":"bug"}],"created_at":%[2]q,"updated_at":%[2]q}}`, n, time.Now().UTC().Format(time.RFC3339), `{"id":1,"login":"octocat","type":"User"}`)
 	header := http.Header{}
-	header.Set(github.HeaderEvent, "issues")
-	header.Set(github.HeaderDelivery, fmt.Sprint("delivery-", n))
-	header.Set(github.HeaderSignature, github.Sign([]byte(secret), []byte(body)))
+	header.Set(githubsync.HeaderEvent, "issues")
+	header.Set(githubsync.HeaderDelivery, fmt.Sprint("delivery-", n))
+	header.Set(githubsync.HeaderSignature, githubsync.Sign([]byte(secret), []byte(body)))
 	w.post(change{"webhook", fmt.Sprint("issue ", n)}, "hooks/github", body, header, 3)
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/yuin/goldmark/ast"
 
 	"github.com/triggerd/triggerd/internal/testing/inputs"
-	"github.com/triggerd/triggerd/internal/text/pagetext"
+	"github.com/triggerd/triggerd/internal/web/pagetext"
 )
 
 // Page is a parsed Markdown file.

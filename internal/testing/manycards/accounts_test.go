@@ -9,10 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
-	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 func TestW31_ThreeBoardsShareTheirAccountsPace(t *testing.T) {

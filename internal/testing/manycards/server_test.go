@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/pkg/boardmem"
-	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 func TestAChangedServerWarnsOfNewCards(t *testing.T) {

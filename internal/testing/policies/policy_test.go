@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/gallery"
+	"github.com/triggerd/triggerd/internal/web/gallery"
 )
 
 // These replace the waits of 60 and 7 days, because a server's loops also run in virtual time.

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/undo"
+	"github.com/triggerd/triggerd/internal/web/gallery"
 )
 
 func TestW33_AnAnswerBeforeALateLabelCounts(t *testing.T) {

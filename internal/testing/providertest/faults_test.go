@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/manage/githubconnect"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
-	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -294,7 +294,7 @@ func TestRowsAreRetriedOnceTheTokenWorks(t *testing.T) {
 			rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return row.State == trigger.StateDone })
 			return len(rows) == want && !slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.State.Live() })
 		})
-		steps, err := (&connect.Connector{Store: w.Mem}).Checker().Activity(t.Context(), w.hook())
+		steps, err := (&githubconnect.Connector{Store: w.Mem}).Checker().Activity(t.Context(), w.hook())
 		require.NoError(t, err)
 		for _, s := range steps {
 			if s.Name == "writes" {

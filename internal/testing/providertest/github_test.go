@@ -9,11 +9,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -110,14 +110,14 @@ func TestTheWebhookOfAnIssueFieldHidesNoActivity(t *testing.T) {
 			time.Sleep(soon)
 			issue.SetPriority(writer, "Urgent")
 			body, err := json.Marshal(object{
-				"action": "field_added", "sender": github.User{Login: writer},
-				"repository": github.Repository{ID: repo.ID, FullName: repo.Name, HTMLURL: gh.URL + "/" + repo.Name},
+				"action": "field_added", "sender": githubsync.User{Login: writer},
+				"repository": githubsync.Repository{ID: repo.ID, FullName: repo.Name, HTMLURL: gh.URL + "/" + repo.Name},
 				"issue":      object{"number": issue.Number, "title": "one", "updated_at": time.Now().Truncate(time.Second), "issue_field_values": values},
 			})
 			require.NoError(t, err)
 			w.courier.deliver(Webhook{http.Header{
 				"Content-Type": {"application/json"}, "X-Github-Event": {"issues"}, "X-Github-Delivery": {"1"},
-				"X-Hub-Signature-256": {github.Sign([]byte(Secret), body)},
+				"X-Hub-Signature-256": {githubsync.Sign([]byte(Secret), body)},
 			}, body})
 			time.Sleep(catchUp)
 			require.Equal(t, "Urgent", w.card("one").Planning.Priority)

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/testing/manual"
+	"github.com/triggerd/triggerd/internal/web/gallery"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

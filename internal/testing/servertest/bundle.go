@@ -14,11 +14,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
-	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -118,7 +118,7 @@ func (b *Bundle) configure(t *testing.T, sealer *seal.Sealer) {
 		}))
 		for id, secret := range hooks {
 			require.NoError(t, b.Mem.Hooks().Save(ctx, &trigger.Hook{
-				TenantID: tenant, ID: id, HookSpec: trigger.HookSpec{Provider: github.Provider, BoardID: board, Columns: trigger.HookColumns{Open: "todo", Closed: "done"}},
+				TenantID: tenant, ID: id, HookSpec: trigger.HookSpec{Provider: githubsync.Provider, BoardID: board, Columns: trigger.HookColumns{Open: "todo", Closed: "done"}},
 				Secret: sealed(trigger.HookOwner(tenant, id), secret), Revision: 1,
 			}))
 		}
@@ -255,7 +255,7 @@ func Changed(t *testing.T, name string, values map[string]any) []byte {
 
 // IssueCard returns the id of the card for the issue in these deliveries.
 func IssueCard() string {
-	d := github.IssueDelivery{Issue: &github.Issue{Number: 1}, Repository: &github.Repository{ID: 186853002, HTMLURL: "https://github.com/Codertocat/Hello-World"}}
+	d := githubsync.IssueDelivery{Issue: &githubsync.Issue{Number: 1}, Repository: &githubsync.Repository{ID: 186853002, HTMLURL: "https://github.com/Codertocat/Hello-World"}}
 	return d.CardID("acme")
 }
 

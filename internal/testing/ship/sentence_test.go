@@ -14,6 +14,6 @@ func TestOneSentenceSaysWhatTriggerdIs(t *testing.T) {
 	} {
 		assert.Contains(t, read(t, file), sentence, file)
 	}
-	assert.Contains(t, read(t, "pkg/server/web/templates/shared/coach.html"), `{{define "purpose"}}`+sentence)
-	assert.Contains(t, read(t, "pkg/server/web/templates/start.html"), `{{template "purpose"}}`)
+	assert.Contains(t, read(t, "internal/web/templates/shared/coach.html"), `{{define "purpose"}}`+sentence)
+	assert.Contains(t, read(t, "internal/web/templates/start.html"), `{{template "purpose"}}`)
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/internal/api"
 )
 
 func main() {

@@ -21,9 +21,9 @@ var corePackages = []string{
 	"./pkg/boardmem",
 	"./pkg/boardmongo",
 	"./pkg/server",
-	"./pkg/server/api",
+	"./internal/api",
 	"./pkg/server/apply",
-	"./pkg/server/config",
+	"./internal/manage/config",
 	"./pkg/tracker",
 	"./pkg/trigger/...",
 }

@@ -1,7 +1,7 @@
 package apply
 
 import (
-	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )

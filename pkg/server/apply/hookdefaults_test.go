@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/editplan"
-	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -17,7 +17,7 @@ func TestApplyImportsNoClientOfBots(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", ".").Output()
 	require.NoError(t, err)
 	packages := strings.Fields(string(out))
-	require.Contains(t, packages, "github.com/triggerd/triggerd/pkg/server/config")
+	require.Contains(t, packages, "github.com/triggerd/triggerd/internal/manage/config")
 	for _, p := range packages {
 		require.NotRegexp(t, `go-github|ghinstallation|amqp`, p)
 	}

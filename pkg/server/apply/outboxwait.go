@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/triggerd/triggerd/internal/handover"
+	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/internal/service/outboxwait"
-	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

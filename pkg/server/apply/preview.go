@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

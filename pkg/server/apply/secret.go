@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/triggerd/triggerd/internal/base/smallfile"
-	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -3,7 +3,7 @@ package apply
 import (
 	"slices"
 
-	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -5,9 +5,9 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 // FirstTenant is the default id of a new server's tenant, as in the web UI.

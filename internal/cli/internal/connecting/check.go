@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
-	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/github/connect"
+	"github.com/triggerd/triggerd/internal/manage/githubconnect"
 )
 
 // CheckCmd is `triggerd connections check` and `triggerd github check`.
@@ -75,7 +75,7 @@ func (c *CheckCmd) check(ctx context.Context, a *call.APIClient, hook string) (b
 		err = a.Say("%s", hook)
 	}
 	for i := range checked.Steps {
-		bad = bad || checked.Steps[i].State == connect.Failed
+		bad = bad || checked.Steps[i].State == githubconnect.Failed
 		if err == nil && c.ForPeople() {
 			err = printStep(a, &checked.Steps[i])
 		}

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/manage/githubconnect"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
-	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/github/connect"
 )
 
 // pingWait is how long GitHub may take to send the first webhook.
@@ -42,7 +42,7 @@ func (c Progress) Report(ctx context.Context, a *call.APIClient, made *api.Conne
 	default:
 		lines = append(lines,
 			"Add a webhook on GitHub. Its secret is not shown again.",
-			"  Payload URL   "+made.Address, "  Content type  application/json", "  Secret        "+made.Hook.Secret, "  Events        "+connect.EventNames(&made.Hook.HookSpec))
+			"  Payload URL   "+made.Address, "  Content type  application/json", "  Secret        "+made.Hook.Secret, "  Events        "+githubconnect.EventNames(&made.Hook.HookSpec))
 	}
 	if err := a.SayAll(lines); err != nil {
 		return err
@@ -55,18 +55,18 @@ func (c Progress) Report(ctx context.Context, a *call.APIClient, made *api.Conne
 
 // follow prints the steps, and how those go on that wait for something. If no webhook comes, it looks for the
 // reason.
-func (c Progress) follow(ctx context.Context, a *call.APIClient, hook string, steps []connect.Step) error {
+func (c Progress) follow(ctx context.Context, a *call.APIClient, hook string, steps []githubconnect.Step) error {
 	said := make(map[string]string)
 	bad, waits, noWebhook := false, false, false
-	show := func(steps []connect.Step, all bool) error {
+	show := func(steps []githubconnect.Step, all bool) error {
 		waits, noWebhook = false, false
 		for _, s := range steps {
-			pending := s.State == connect.Waits && (c.Pings || s.Name != "deliveries")
+			pending := s.State == githubconnect.Waits && (c.Pings || s.Name != "deliveries")
 			waits = waits || (pending && s.Name != "webhook" && s.Name != "permissions")
 			noWebhook = noWebhook || (pending && s.Name == "deliveries")
-			bad = bad || s.State == connect.Failed
+			bad = bad || s.State == githubconnect.Failed
 			how := string(s.State)
-			if s.State == connect.Waits {
+			if s.State == githubconnect.Waits {
 				how += s.Text // how far it is
 			}
 			if all || said[s.Name] != how {
@@ -127,18 +127,18 @@ func (c Progress) follow(ctx context.Context, a *call.APIClient, hook string, st
 }
 
 // printStep prints a step, and what to do about it.
-func printStep(a *call.APIClient, s *connect.Step) error {
+func printStep(a *call.APIClient, s *githubconnect.Step) error {
 	if s.Name == "columns" {
 		a.Note("%s", s.Text)
 		return nil
 	}
 	mark, colour := "✓", "32"
 	switch s.State {
-	case connect.Waits:
+	case githubconnect.Waits:
 		mark, colour = "…", "33"
-	case connect.Failed:
+	case githubconnect.Failed:
 		mark, colour = "✗", "31"
-	case connect.OK:
+	case githubconnect.OK:
 	}
 	if output.Colourful(a.Out) {
 		mark = "\x1b[" + colour + "m" + mark + "\x1b[0m"
@@ -161,18 +161,18 @@ func printStep(a *call.APIClient, s *connect.Step) error {
 }
 
 // HasFailed reports whether a step with one of the names has failed; without names, any step.
-func HasFailed(steps []connect.Step, names ...string) bool {
-	return slices.ContainsFunc(steps, func(s connect.Step) bool {
-		return s.State == connect.Failed && (names == nil || slices.Contains(names, s.Name))
+func HasFailed(steps []githubconnect.Step, names ...string) bool {
+	return slices.ContainsFunc(steps, func(s githubconnect.Step) bool {
+		return s.State == githubconnect.Failed && (names == nil || slices.Contains(names, s.Name))
 	})
 }
 
 // RequireWrites turns the warning of a token that can't write into a failure, for a caller whose triggers write.
-func RequireWrites(steps []connect.Step) {
+func RequireWrites(steps []githubconnect.Step) {
 	for i := range steps {
-		if s := &steps[i]; s.Name == "writes" && s.State == connect.Waits {
+		if s := &steps[i]; s.Name == "writes" && s.State == githubconnect.Waits {
 			s.Name = "permissions"
-			s.State = connect.Failed
+			s.State = githubconnect.Failed
 		}
 	}
 }

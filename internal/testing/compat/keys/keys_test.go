@@ -19,7 +19,7 @@ func hookAt(name, server string) *trigger.Hook {
 	return &trigger.Hook{TenantID: "acme", ID: "main", HookSpec: trigger.HookSpec{Provider: name, Server: server}}
 }
 
-// GitHub's ids are pinned in pkg/server/github.
+// GitHub's ids are pinned in internal/provider/githubsync.
 func TestCardIDsAndOwnersOfSecrets(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ provider, server, id string }{

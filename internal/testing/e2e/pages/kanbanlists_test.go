@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/testing/browser"
 	"github.com/triggerd/triggerd/internal/testing/wait"
-	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 func TestTheKanbanPageMarksAListAsFinished(t *testing.T) {

@@ -11,11 +11,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/testing/browser"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/sample/workspace"
-	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 // keepPicture takes a picture for the documentation. `make screenshots` keeps them in the folder that

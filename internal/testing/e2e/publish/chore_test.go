@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/testing/manual"
-	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 // TestNightlyChore adds the manual's example to the workflow of init.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/github"
 )
 
 // The sample's tenant and board.
@@ -152,7 +152,7 @@ func (i *issue) step(ctx context.Context, who *client.Client, step string) error
 
 // open delivers the webhook of the new issue, as GitHub does.
 func (i *issue) open(ctx context.Context, server string) error {
-	payloads, err := github.Payloads()
+	payloads, err := githubsync.Payloads()
 	if err != nil {
 		return err
 	}
