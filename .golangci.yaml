@@ -106,7 +106,7 @@ linters:
         rooms:
           files: ["**/pkg/trigger/engine/internal/{rows,admission,links,meter,outsiders,waiting,writeback}/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows, github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter]
+          allow: [github.com/triggerd/triggerd/internal/engine/rows, github.com/triggerd/triggerd/internal/engine/meter]
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: these rooms know only the packages rows and meter}
         tracker:
@@ -176,19 +176,19 @@ linters:
             - github.com/triggerd/triggerd/internal/rule/naming
             - github.com/triggerd/triggerd/internal/rule/ruletype
             - github.com/triggerd/triggerd/internal/service/storeports
-            - github.com/triggerd/triggerd/internal/service/closing
+            - github.com/triggerd/triggerd/internal/engine/closing
             - github.com/triggerd/triggerd/internal/service/declared
             - github.com/triggerd/triggerd/internal/service/history
-            - github.com/triggerd/triggerd/internal/service/limits
+            - github.com/triggerd/triggerd/internal/engine/limits
             - github.com/triggerd/triggerd/internal/service/member
-            - github.com/triggerd/triggerd/internal/service/oldpaths
-            - github.com/triggerd/triggerd/internal/service/outboxwait
-            - github.com/triggerd/triggerd/internal/service/pace
-            - github.com/triggerd/triggerd/internal/service/timers
-            - github.com/triggerd/triggerd/internal/service/writestate
+            - github.com/triggerd/triggerd/internal/engine/oldpaths
+            - github.com/triggerd/triggerd/internal/app/outboxwait
+            - github.com/triggerd/triggerd/internal/engine/pace
+            - github.com/triggerd/triggerd/internal/engine/timers
+            - github.com/triggerd/triggerd/internal/engine/writestate
             - github.com/triggerd/triggerd/internal/editplan
             - github.com/triggerd/triggerd/internal/service/message
-            - github.com/triggerd/triggerd/internal/service/unblock
+            - github.com/triggerd/triggerd/internal/engine/unblock
             - github.com/triggerd/triggerd/internal/service/restored
             - github.com/triggerd/triggerd/internal/service/rowscan
             - github.com/triggerd/triggerd/internal/cron
@@ -201,8 +201,8 @@ linters:
             - github.com/triggerd/triggerd/internal/service/chain
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/maintenance
-            - github.com/triggerd/triggerd/internal/stream
+            - github.com/triggerd/triggerd/internal/engine/maintenance
+            - github.com/triggerd/triggerd/internal/engine/stream
             - github.com/google/uuid
             - github.com/rs/zerolog
           deny:
@@ -213,8 +213,8 @@ linters:
           list-mode: strict
           allow:
             - $gostd
-            - github.com/triggerd/triggerd/internal/maintenance
-            - github.com/triggerd/triggerd/internal/service/limits
+            - github.com/triggerd/triggerd/internal/engine/maintenance
+            - github.com/triggerd/triggerd/internal/engine/limits
             - github.com/triggerd/triggerd/internal/text/rate
             - github.com/triggerd/triggerd/internal/text/exprtext
             - github.com/triggerd/triggerd/internal/text/address
@@ -240,11 +240,11 @@ linters:
             - github.com/triggerd/triggerd/internal/text/display
             - github.com/triggerd/triggerd/internal/text/slackmarkup
             - github.com/triggerd/triggerd/internal/text/lazyregexp
-            - github.com/triggerd/triggerd/internal/service/oldpaths
-            - github.com/triggerd/triggerd/internal/service/outboxwait
-            - github.com/triggerd/triggerd/internal/service/pace
-            - github.com/triggerd/triggerd/internal/service/timers
-            - github.com/triggerd/triggerd/internal/service/writestate
+            - github.com/triggerd/triggerd/internal/engine/oldpaths
+            - github.com/triggerd/triggerd/internal/app/outboxwait
+            - github.com/triggerd/triggerd/internal/engine/pace
+            - github.com/triggerd/triggerd/internal/engine/timers
+            - github.com/triggerd/triggerd/internal/engine/writestate
             - github.com/triggerd/triggerd/internal/editplan
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/pkg/trigger/match

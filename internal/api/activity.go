@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -10,9 +10,9 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
+	"github.com/triggerd/triggerd/internal/engine/stream"
 	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/internal/service/member"
-	"github.com/triggerd/triggerd/internal/stream"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -3,7 +3,7 @@ package api
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/service/outboxwait"
+	"github.com/triggerd/triggerd/internal/app/outboxwait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

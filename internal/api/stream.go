@@ -12,7 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/triggerd/triggerd/internal/stream"
+	"github.com/triggerd/triggerd/internal/engine/stream"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/app/postgres/schema"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
-	"github.com/triggerd/triggerd/internal/postgres/schema"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 )

@@ -12,7 +12,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/outboxwait"
+	"github.com/triggerd/triggerd/internal/app/outboxwait"
 	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

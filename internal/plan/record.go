@@ -9,8 +9,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/engine/pace"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
-	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/cron"
-	"github.com/triggerd/triggerd/internal/service/writestate"
+	"github.com/triggerd/triggerd/internal/engine/writestate"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/engine/timers"
+	"github.com/triggerd/triggerd/internal/engine/writestate"
 	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/planned"
-	"github.com/triggerd/triggerd/internal/service/timers"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/rest"
-	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/engine/pace"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/engine/timers"
 	"github.com/triggerd/triggerd/internal/service/history"
-	"github.com/triggerd/triggerd/internal/service/timers"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )

@@ -16,7 +16,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/event"
 	"go.uber.org/goleak"
 
-	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/storetest"

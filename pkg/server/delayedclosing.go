@@ -7,7 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/editplan"
-	"github.com/triggerd/triggerd/internal/service/closing"
+	"github.com/triggerd/triggerd/internal/engine/closing"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/tracker"

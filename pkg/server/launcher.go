@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/triggerd/triggerd/internal/postgres/handler"
+	"github.com/triggerd/triggerd/internal/manage/postgres/handler"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

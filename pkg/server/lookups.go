@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/engine/closing"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
-	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"

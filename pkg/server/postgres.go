@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
-	"github.com/triggerd/triggerd/internal/postgres/provision"
+	"github.com/triggerd/triggerd/internal/manage/postgres/provision"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

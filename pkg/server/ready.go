@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/service/storeformat"

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/postgres/appdb"
-	"github.com/triggerd/triggerd/internal/postgres/handler"
+	"github.com/triggerd/triggerd/internal/app/postgres/appdb"
+	"github.com/triggerd/triggerd/internal/manage/postgres/handler"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/triggerd/triggerd/internal/app/postgres/appdb"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
-	"github.com/triggerd/triggerd/internal/postgres/appdb"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )

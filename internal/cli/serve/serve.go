@@ -21,7 +21,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/storage"
 	"github.com/triggerd/triggerd/internal/cli/internal/triggersfile"
-	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/service/member"

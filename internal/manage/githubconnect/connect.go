@@ -10,13 +10,13 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/pace"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/githubsync/access"
 	"github.com/triggerd/triggerd/internal/provider/poll"
-	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-github/v88/github"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
-	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/engine/pace"
 )
 
 // These limit the cached responses of a process to 32 MiB. They are compressed, because lists of checks are long

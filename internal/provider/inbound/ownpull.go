@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/engine/oldpaths"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
-	"github.com/triggerd/triggerd/internal/service/oldpaths"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

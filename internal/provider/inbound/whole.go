@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/closing"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
-	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/engine/closing"
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

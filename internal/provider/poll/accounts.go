@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/pace"
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/service/pace"
 )
 
 // A replica checks the accounts at a hook's first turn, after an edit, and then at these intervals.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/postgres/handler"
+	"github.com/triggerd/triggerd/internal/manage/postgres/handler"
 	"github.com/triggerd/triggerd/internal/testing/pipenet"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 	"github.com/triggerd/triggerd/pkg/trigger"

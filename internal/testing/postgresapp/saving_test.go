@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/app/outboxwait"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
-	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

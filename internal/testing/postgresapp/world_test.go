@@ -19,9 +19,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/app/postgres/appdb"
 	"github.com/triggerd/triggerd/internal/base/listener"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
-	"github.com/triggerd/triggerd/internal/postgres/appdb"
 	"github.com/triggerd/triggerd/internal/testing/pipenet"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/testpg"

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/writestate"
 	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/poll"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"

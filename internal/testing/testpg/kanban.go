@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/postgres/schema"
+	"github.com/triggerd/triggerd/internal/app/postgres/schema"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 

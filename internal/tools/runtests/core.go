@@ -10,7 +10,7 @@ import (
 var corePackages = []string{
 	"./docs/examples/ownboard",
 	"./internal/plan",
-	"./internal/postgres/...",
+	"./internal/app/postgres/...",
 	"./internal/testing/application",
 	"./internal/testing/customevents",
 	"./internal/testing/enginetest",

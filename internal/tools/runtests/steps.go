@@ -102,8 +102,8 @@ func steps(cores int) []step {
 		name:  "race",
 		about: "the concurrency tests, with the race detector",
 		packages: []string{
-			"./internal/testing/enginetest", "./internal/loop", "./internal/base/startstop", "./internal/stream", "./pkg/boardmem",
-			"./pkg/trigger/board", "./pkg/trigger/engine", "./pkg/trigger/engine/internal/admission",
+			"./internal/testing/enginetest", "./internal/loop", "./internal/base/startstop", "./internal/engine/stream", "./pkg/boardmem",
+			"./pkg/trigger/board", "./pkg/trigger/engine", "./internal/engine/admission",
 		},
 		run:       raceTests,
 		flags:     []string{"-race", "-gcflags=all=-l -dwarf=false", "-parallel", testsAtOnce},

@@ -15,7 +15,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/outboxwait"
+	"github.com/triggerd/triggerd/internal/app/outboxwait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

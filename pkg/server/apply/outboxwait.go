@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
+	"github.com/triggerd/triggerd/internal/app/outboxwait"
 	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/manage/config"
-	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

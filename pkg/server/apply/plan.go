@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/app/outboxwait"
 	"github.com/triggerd/triggerd/internal/manage/config"
-	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
-	"github.com/triggerd/triggerd/internal/service/closing"
+	"github.com/triggerd/triggerd/internal/engine/closing"
 	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

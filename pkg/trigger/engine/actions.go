@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/engine/actions"
+	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/engine/writeback"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/writeback"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 

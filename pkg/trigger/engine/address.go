@@ -6,10 +6,10 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // renderRequest returns the body of a new launch. If the bot's URL has expressions, the row stores their values

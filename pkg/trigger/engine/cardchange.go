@@ -3,10 +3,10 @@ package engine
 import (
 	"context"
 
+	"github.com/triggerd/triggerd/internal/app/keyed"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/keyed"
 )
 
 // ApplyCardChange applies an application's change of one of its cards (E9, card changes). For a repeat, Written is

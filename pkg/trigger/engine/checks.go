@@ -9,14 +9,14 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/engine/actions"
+	"github.com/triggerd/triggerd/internal/engine/outsiders"
+	"github.com/triggerd/triggerd/internal/engine/rounds"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // checks lists what must hold before a launch, a promotion or a `do`. The first check that fails decides.

@@ -10,11 +10,11 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/engine/admission"
+	"github.com/triggerd/triggerd/internal/engine/gate"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // queueWait is how long the rows of one claim wait for slots. Then their attempts have become slow, and they

@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // claimLines has the lines of one claim's rows, which share the reads for the check of their order (W18, order).

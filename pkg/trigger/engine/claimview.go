@@ -10,10 +10,10 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // claimView caches the configuration and cards for the rows of one claim. The rows are

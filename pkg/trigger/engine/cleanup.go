@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/task"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 const (

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
+	"github.com/triggerd/triggerd/internal/engine/batchsize"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/batchsize"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // unmarkedLease is the least remaining lease with which a preclaimed row gets no lane mark. Most rows are

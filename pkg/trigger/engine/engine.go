@@ -9,22 +9,22 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/app/outbox"
+	"github.com/triggerd/triggerd/internal/app/pgreader"
 	"github.com/triggerd/triggerd/internal/base/defaultlog"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/engine/links"
+	"github.com/triggerd/triggerd/internal/engine/maintenance"
+	"github.com/triggerd/triggerd/internal/engine/meter"
+	"github.com/triggerd/triggerd/internal/engine/pollpace"
+	"github.com/triggerd/triggerd/internal/engine/runs"
+	"github.com/triggerd/triggerd/internal/engine/stream"
+	"github.com/triggerd/triggerd/internal/engine/waiting"
 	"github.com/triggerd/triggerd/internal/service/storeports"
-	"github.com/triggerd/triggerd/internal/stream"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outbox"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pgreader"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pollpace"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
 // Params are the parameters of New. Store, Launcher and Sealer are required.

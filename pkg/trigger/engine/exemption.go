@@ -1,10 +1,10 @@
 package engine
 
 import (
+	"github.com/triggerd/triggerd/internal/engine/actions"
+	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/engine/waiting"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
 // skipsTimeChecks reports whether the row is past the checks that ask if it should still begin, such as those of a timer

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // markFollowUps marks the new launches of cards whose work has begun. It reads a card's rows only for a comment,

@@ -6,11 +6,11 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/engine/gate"
+	"github.com/triggerd/triggerd/internal/engine/limits"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/limits"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // newGate returns the gate for a run of the worker, whose attempts end with the context.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/engine/waiting"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
 // restartTimers adds a row for each activity on a card that matches a subscription with idle and has no waiting

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/gate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 )
 
 // These limits count launches: max_per_card those of a card, and launches_per_day those of a tenant.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // A custom event finds its card on arrival, but the action that creates the card may still be queued. So

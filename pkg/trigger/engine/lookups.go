@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/engine/actions"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // issueReader is an optional interface of a trigger.Outward. Its methods ask the tracker of a card, and store the

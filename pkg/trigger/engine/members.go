@@ -3,9 +3,9 @@ package engine
 import (
 	"context"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // checkMembers fails a row whose trigger or stored body may not use its bot (T13, members). A preview reports that

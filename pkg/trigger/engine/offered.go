@@ -5,10 +5,10 @@ import (
 	"errors"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/engine/waiting"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
 // This file has what only the launches of offered actions need. An offered action is a bot with for_members.

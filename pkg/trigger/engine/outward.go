@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/engine/writeback"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/writeback"
 )
 
 // writeOutward makes an attempt at a row that calls its card's tracker.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/engine/gate"
+	"github.com/triggerd/triggerd/internal/engine/pace"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // awaitToken returns false if the launch has to wait in its lane. The attempt's slot is free during the wait.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/engine/waiting"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
 // awaitsSenders reports whether the row is a keyed card's timer or sweep that the application's changes may still stop.

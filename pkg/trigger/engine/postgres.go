@@ -1,6 +1,6 @@
 package engine
 
-import "github.com/triggerd/triggerd/pkg/trigger/engine/internal/pgreader"
+import "github.com/triggerd/triggerd/internal/app/pgreader"
 
 // NewPostgresReader returns only the Engine.Postgres of New, for a command that runs no engine. It uses the fields
 // Postgres, Store, Name and Logger.

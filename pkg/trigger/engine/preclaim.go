@@ -10,10 +10,10 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/task"
+	"github.com/triggerd/triggerd/internal/engine/admission"
+	"github.com/triggerd/triggerd/internal/engine/gate"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // preclaim is a set of rows that a tail inserts as claimed by the worker of the same

@@ -9,10 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/admission"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // TestW10_AStopDoesNotWaitForRoom: a preclaim that waits for room ends immediately when

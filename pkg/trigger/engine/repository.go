@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // A row's Repository is a hint, by which a fetch skips the launches of other repositories. The tail

@@ -7,10 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/admission"
+	"github.com/triggerd/triggerd/internal/engine/gate"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 )
 
 // A served lane asks for another round. If that round finds the lane again, the worker spins.

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/service/restored"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // checkRestorePause hands a keyed card's timer or sweep back to the announcer while a restore's pause lasts. Such a row

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/rounds"
+	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/engine/runs"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 

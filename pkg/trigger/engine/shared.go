@@ -1,8 +1,8 @@
 package engine
 
 import (
+	"github.com/triggerd/triggerd/internal/engine/meter"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 )
 
 // shared is the state that both the tail and the evaluator use. The zero value is ready.

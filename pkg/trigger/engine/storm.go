@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // stormMinutes is how many of the latest minutes the storm guard remembers

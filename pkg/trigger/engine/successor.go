@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/task"
+	"github.com/triggerd/triggerd/internal/engine/admission"
+	"github.com/triggerd/triggerd/internal/engine/gate"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // continueLine claims and executes the next launch in the line that a row has left, on the terms of a preclaim.

@@ -12,24 +12,24 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/app/outboxwait"
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/base/task"
+	"github.com/triggerd/triggerd/internal/engine/actions"
+	"github.com/triggerd/triggerd/internal/engine/batchsize"
+	"github.com/triggerd/triggerd/internal/engine/links"
+	"github.com/triggerd/triggerd/internal/engine/pollpace"
+	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/engine/turnwait"
+	"github.com/triggerd/triggerd/internal/engine/waiting"
+	"github.com/triggerd/triggerd/internal/engine/wakeups"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/batchsize"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pollpace"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/turnwait"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/wakeups"
 )
 
 // Limits of the tail.

@@ -8,11 +8,11 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/rounds"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/testing/partialrows"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 func engineOf(w *partialrows.World) *Engine {

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/engine/turnwait"
+	"github.com/triggerd/triggerd/internal/engine/wakeups"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/turnwait"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/wakeups"
 )
 
 // Replicas take turns with a tenant's log: the one that allocated the seq after the cursor matches the next

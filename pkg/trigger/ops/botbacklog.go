@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
-	"github.com/triggerd/triggerd/internal/service/limits"
+	"github.com/triggerd/triggerd/internal/engine/limits"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

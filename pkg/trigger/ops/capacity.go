@@ -9,8 +9,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
-	"github.com/triggerd/triggerd/internal/service/limits"
-	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/engine/limits"
+	"github.com/triggerd/triggerd/internal/engine/pace"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/internal/wording"

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/writestate"
 	"github.com/triggerd/triggerd/internal/service/failures"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/engine/timers"
 	"github.com/triggerd/triggerd/internal/service/rowscan"
-	"github.com/triggerd/triggerd/internal/service/timers"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

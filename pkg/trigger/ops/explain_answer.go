@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/app/outboxwait"
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
-	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"

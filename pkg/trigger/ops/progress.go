@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
-	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/engine/pace"
 	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"

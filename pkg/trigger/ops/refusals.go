@@ -6,7 +6,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
-	"github.com/triggerd/triggerd/internal/service/writestate"
+	"github.com/triggerd/triggerd/internal/engine/writestate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/problemkind"
 	"github.com/triggerd/triggerd/internal/base/shards"
-	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

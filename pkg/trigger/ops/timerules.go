@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/writestate"
+	"github.com/triggerd/triggerd/internal/engine/writestate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"

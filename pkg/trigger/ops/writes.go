@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/writestate"
+	"github.com/triggerd/triggerd/internal/engine/writestate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -3,7 +3,7 @@ package storage
 import (
 	"time"
 
-	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

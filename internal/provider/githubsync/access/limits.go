@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/pace"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
-	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
