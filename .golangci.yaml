@@ -41,7 +41,7 @@ linters:
         helpers:
           files: ["**/internal/{base,cron,loop,text}/**", "!$test"]
           list-mode: lax
-          allow: [github.com/triggerd/triggerd/internal/base, github.com/triggerd/triggerd/internal/loop, github.com/triggerd/triggerd/internal/text, github.com/triggerd/triggerd/pkg/tracker]
+          allow: [github.com/triggerd/triggerd/internal/base, github.com/triggerd/triggerd/internal/base/loop, github.com/triggerd/triggerd/internal/text, github.com/triggerd/triggerd/pkg/tracker]
           deny:
             - {pkg: github.com/triggerd/triggerd, desc: helpers are below pkg/trigger}
         services:
@@ -52,7 +52,7 @@ linters:
             - {pkg: github.com/triggerd/triggerd/internal/provider, desc: providers build on these}
             - {pkg: github.com/triggerd/triggerd/internal/provider/githubapi, desc: providers build on these}
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: the runner builds on these}
-            - {pkg: github.com/triggerd/triggerd/internal/bench, desc: benchmarks build on these}
+            - {pkg: github.com/triggerd/triggerd/internal/cli/bench, desc: benchmarks build on these}
         providers:
           files: ["**/internal/{githubapi,provider}/**", "!$test"]
           list-mode: lax
@@ -62,7 +62,7 @@ linters:
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: the server builds on providers}
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: the runner builds on providers}
         convert:
-          files: ["**/internal/convert/*.go", "!$test"]
+          files: ["**/internal/cli/convert/*.go", "!$test"]
           list-mode: lax
           deny:
             - {pkg: os, desc: the converter does no I/O}
@@ -121,10 +121,10 @@ linters:
           list-mode: strict
           allow:
             - $gostd
-            - github.com/triggerd/triggerd/internal/rule/ruletype
+            - github.com/triggerd/triggerd/internal/model/ruletype
             - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/cron
+            - github.com/triggerd/triggerd/internal/base/cron
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/google/uuid
           deny:
@@ -135,12 +135,12 @@ linters:
           list-mode: strict
           allow:
             - $gostd
-            - github.com/triggerd/triggerd/internal/rule/ruletype
+            - github.com/triggerd/triggerd/internal/model/ruletype
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/cron
-            - github.com/triggerd/triggerd/internal/base/retired
+            - github.com/triggerd/triggerd/internal/base/cron
+            - github.com/triggerd/triggerd/internal/model/retired
             - cel.dev/cel-go
             - github.com/bmatcuk/doublestar/v4
             - github.com/ncruces/go-strftime
@@ -152,17 +152,17 @@ linters:
           list-mode: strict
           allow:
             - $gostd
-            - github.com/triggerd/triggerd/internal/service/member
+            - github.com/triggerd/triggerd/internal/store/member
             - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/service/storeports
-            - github.com/triggerd/triggerd/internal/service/chain
-            - github.com/triggerd/triggerd/internal/service/declared
-            - github.com/triggerd/triggerd/internal/service/failures
-            - github.com/triggerd/triggerd/internal/loop
+            - github.com/triggerd/triggerd/internal/store/storeports
+            - github.com/triggerd/triggerd/internal/store/chain
+            - github.com/triggerd/triggerd/internal/store/declared
+            - github.com/triggerd/triggerd/internal/store/failures
+            - github.com/triggerd/triggerd/internal/base/loop
             - github.com/google/uuid
             - github.com/rs/zerolog
           deny:
@@ -174,32 +174,32 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/internal/rule/actionfield
             - github.com/triggerd/triggerd/internal/rule/naming
-            - github.com/triggerd/triggerd/internal/rule/ruletype
-            - github.com/triggerd/triggerd/internal/service/storeports
+            - github.com/triggerd/triggerd/internal/model/ruletype
+            - github.com/triggerd/triggerd/internal/store/storeports
             - github.com/triggerd/triggerd/internal/engine/closing
-            - github.com/triggerd/triggerd/internal/service/declared
-            - github.com/triggerd/triggerd/internal/service/history
+            - github.com/triggerd/triggerd/internal/store/declared
+            - github.com/triggerd/triggerd/internal/store/history
             - github.com/triggerd/triggerd/internal/engine/limits
-            - github.com/triggerd/triggerd/internal/service/member
+            - github.com/triggerd/triggerd/internal/store/member
             - github.com/triggerd/triggerd/internal/engine/oldpaths
             - github.com/triggerd/triggerd/internal/app/outboxwait
             - github.com/triggerd/triggerd/internal/engine/pace
             - github.com/triggerd/triggerd/internal/engine/timers
             - github.com/triggerd/triggerd/internal/engine/writestate
-            - github.com/triggerd/triggerd/internal/editplan
-            - github.com/triggerd/triggerd/internal/service/message
+            - github.com/triggerd/triggerd/internal/rule/editplan
+            - github.com/triggerd/triggerd/internal/rule/message
             - github.com/triggerd/triggerd/internal/engine/unblock
-            - github.com/triggerd/triggerd/internal/service/restored
-            - github.com/triggerd/triggerd/internal/service/rowscan
-            - github.com/triggerd/triggerd/internal/cron
+            - github.com/triggerd/triggerd/internal/store/restored
+            - github.com/triggerd/triggerd/internal/store/rowscan
+            - github.com/triggerd/triggerd/internal/base/cron
             - github.com/triggerd/triggerd/pkg/trigger/engine/internal
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/service/chain
-            - github.com/triggerd/triggerd/internal/loop
+            - github.com/triggerd/triggerd/internal/store/chain
+            - github.com/triggerd/triggerd/internal/base/loop
             - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/engine/maintenance
             - github.com/triggerd/triggerd/internal/engine/stream
@@ -220,24 +220,24 @@ linters:
             - github.com/triggerd/triggerd/internal/text/address
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/wording
+            - github.com/triggerd/triggerd/internal/rule/wording
             - github.com/triggerd/triggerd/internal/rule
-            - github.com/triggerd/triggerd/internal/service/storeports
-            - github.com/triggerd/triggerd/internal/service/declared
-            - github.com/triggerd/triggerd/internal/service/history
-            - github.com/triggerd/triggerd/internal/service/member
-            - github.com/triggerd/triggerd/internal/service/majority
-            - github.com/triggerd/triggerd/internal/service/failures
-            - github.com/triggerd/triggerd/internal/service/rowscan
-            - github.com/triggerd/triggerd/internal/service/suspects
+            - github.com/triggerd/triggerd/internal/store/storeports
+            - github.com/triggerd/triggerd/internal/store/declared
+            - github.com/triggerd/triggerd/internal/store/history
+            - github.com/triggerd/triggerd/internal/store/member
+            - github.com/triggerd/triggerd/internal/store/majority
+            - github.com/triggerd/triggerd/internal/store/failures
+            - github.com/triggerd/triggerd/internal/store/rowscan
+            - github.com/triggerd/triggerd/internal/store/suspects
             - github.com/triggerd/triggerd/internal/text/shellword
             - github.com/triggerd/triggerd/internal/plan$
-            - github.com/triggerd/triggerd/internal/repair$
+            - github.com/triggerd/triggerd/internal/plan/repair$
             - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/loop
+            - github.com/triggerd/triggerd/internal/base/loop
             - github.com/triggerd/triggerd/internal/text/duedate
             - github.com/triggerd/triggerd/internal/text/duration
-            - github.com/triggerd/triggerd/internal/text/display
+            - github.com/triggerd/triggerd/internal/model/display
             - github.com/triggerd/triggerd/internal/text/slackmarkup
             - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/internal/engine/oldpaths
@@ -245,7 +245,7 @@ linters:
             - github.com/triggerd/triggerd/internal/engine/pace
             - github.com/triggerd/triggerd/internal/engine/timers
             - github.com/triggerd/triggerd/internal/engine/writestate
-            - github.com/triggerd/triggerd/internal/editplan
+            - github.com/triggerd/triggerd/internal/rule/editplan
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/engine
@@ -273,9 +273,9 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/service/legacy/legacystore
             - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/service/bsondoc
-            - github.com/triggerd/triggerd/internal/service/failures
-            - github.com/triggerd/triggerd/internal/service/storeformat
+            - github.com/triggerd/triggerd/internal/store/bsondoc
+            - github.com/triggerd/triggerd/internal/store/failures
+            - github.com/triggerd/triggerd/internal/store/storeformat
             - github.com/tidwall/btree
             - go.etcd.io/bbolt
             - go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore
@@ -289,12 +289,12 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/service/legacy/legacystore
             - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/service/chain
-            - github.com/triggerd/triggerd/internal/service/majority
-            - github.com/triggerd/triggerd/internal/service/failures
-            - github.com/triggerd/triggerd/internal/service/bsondoc
+            - github.com/triggerd/triggerd/internal/store/chain
+            - github.com/triggerd/triggerd/internal/store/majority
+            - github.com/triggerd/triggerd/internal/store/failures
+            - github.com/triggerd/triggerd/internal/store/bsondoc
             - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/service/storeformat
+            - github.com/triggerd/triggerd/internal/store/storeformat
             - go.mongodb.org/mongo-driver/v2
             - golang.org/x
             - github.com/google/uuid
@@ -306,10 +306,10 @@ linters:
             - github.com/triggerd/triggerd/internal/base/rest
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/wording
-            - github.com/triggerd/triggerd/internal/service/botcheck
-            - github.com/triggerd/triggerd/internal/service/message
-            - github.com/triggerd/triggerd/internal/service/signature
+            - github.com/triggerd/triggerd/internal/rule/wording
+            - github.com/triggerd/triggerd/internal/rule/botcheck
+            - github.com/triggerd/triggerd/internal/rule/message
+            - github.com/triggerd/triggerd/internal/base/signature
             - github.com/triggerd/triggerd/internal/provider/githubapi$
             - github.com/rabbitmq/amqp091-go
             - github.com/triggerd/triggerd/internal/base/task
@@ -335,7 +335,7 @@ linters:
             - {pkg: net/http, desc: package web has the handlers}
             - {pkg: html/template, desc: package web has the templates}
         ruletype:
-          files: ["**/internal/rule/ruletype/*.go", "**/internal/text/exprtext/*.go", "!$test"]
+          files: ["**/internal/model/ruletype/*.go", "**/internal/text/exprtext/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd]
         lint:
@@ -348,14 +348,14 @@ linters:
           list-mode: strict
           allow:
             - $gostd
-            - github.com/triggerd/triggerd/internal/cron
-            - github.com/triggerd/triggerd/internal/editplan
+            - github.com/triggerd/triggerd/internal/base/cron
+            - github.com/triggerd/triggerd/internal/rule/editplan
             - github.com/triggerd/triggerd/internal/rule$
             - github.com/triggerd/triggerd/internal/rule/actionfield
             - github.com/triggerd/triggerd/internal/rule/phrasebook
-            - github.com/triggerd/triggerd/internal/rule/ruletype
+            - github.com/triggerd/triggerd/internal/model/ruletype
             - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/wording
+            - github.com/triggerd/triggerd/internal/rule/wording
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/match

@@ -204,7 +204,7 @@ fmt: $(LINTER) ## Format
 
 .PHONY: docs
 docs: ## Write what of docs/ is made from the code
-	$(FAST) go generate ./internal/base/waitcause ./pkg/trigger ./pkg/trigger/engine ./pkg/server/apply ./internal/web/gallery ./internal/cli
+	$(FAST) go generate ./internal/model/waitcause ./pkg/trigger ./pkg/trigger/engine ./pkg/server/apply ./internal/web/gallery ./internal/cli
 	$(FAST) go run ./internal/tools/openapi > docs/openapi.yaml.new && mv docs/openapi.yaml.new docs/openapi.yaml
 	cp docs/ops/alerts.yaml deploy/helm/triggerd/
 

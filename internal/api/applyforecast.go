@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/planned"
+	"github.com/triggerd/triggerd/internal/plan/planned"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -8,7 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/triggerd/triggerd/internal/service/archive"
+	"github.com/triggerd/triggerd/internal/store/archive"
 )
 
 const (

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

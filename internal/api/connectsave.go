@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/base/trackercap"
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/internal/manage/githubconnect"
+	"github.com/triggerd/triggerd/internal/model/trackercap"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/repair"
-	"github.com/triggerd/triggerd/internal/service/member"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/plan/repair"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"

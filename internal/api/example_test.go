@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/example"
+	"github.com/triggerd/triggerd/internal/manage/example"
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

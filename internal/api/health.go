@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/manage/config"
+	"github.com/triggerd/triggerd/internal/manage/lint"
 	"github.com/triggerd/triggerd/internal/provider/connection"
-	"github.com/triggerd/triggerd/internal/rule/lint"
-	"github.com/triggerd/triggerd/internal/service/declared"
-	"github.com/triggerd/triggerd/internal/service/seal"
+	"github.com/triggerd/triggerd/internal/store/declared"
+	"github.com/triggerd/triggerd/internal/store/seal"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"

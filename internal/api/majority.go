@@ -7,9 +7,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/triggerd/triggerd/internal/base/shards"
-	"github.com/triggerd/triggerd/internal/service/majority"
-	"github.com/triggerd/triggerd/internal/service/storeports"
+	"github.com/triggerd/triggerd/internal/store/majority"
+	"github.com/triggerd/triggerd/internal/store/shards"
+	"github.com/triggerd/triggerd/internal/store/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 

@@ -6,9 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/majority"
+	"github.com/triggerd/triggerd/internal/manage/undo"
+	"github.com/triggerd/triggerd/internal/store/majority"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/triggerd/triggerd/internal/manage/config"
-	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/alerts/current"
+	"github.com/triggerd/triggerd/internal/manage/alerts/current"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

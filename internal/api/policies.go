@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/base/pausedby"
+	"github.com/triggerd/triggerd/internal/model/pausedby"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/manage/config"
-	"github.com/triggerd/triggerd/internal/repair"
-	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/model/pausedby"
+	"github.com/triggerd/triggerd/internal/plan/repair"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/undo"
+	"github.com/triggerd/triggerd/internal/manage/undo"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/cli/convert"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
-	"github.com/triggerd/triggerd/internal/convert"
 )
 
 func TestConvert_RepositoriesAndPolicy(t *testing.T) {

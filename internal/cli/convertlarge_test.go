@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/convert"
+	"github.com/triggerd/triggerd/internal/cli/convert"
 	"github.com/triggerd/triggerd/internal/testing/clitest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/base/httpcall"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/manage/githubconnect"
-	"github.com/triggerd/triggerd/internal/service/httpcall"
 )
 
 // A token is sent only for the server that it belongs to, as GitHub's own tool does it.

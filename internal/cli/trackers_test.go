@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/base/httpcall"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
-	"github.com/triggerd/triggerd/internal/service/httpcall"
 )
 
 func TestConnectPrintsTheURLAndTheSecretOnTheirOwnLines(t *testing.T) {

@@ -3,7 +3,7 @@ package plan
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/service/rowscan"
+	"github.com/triggerd/triggerd/internal/store/rowscan"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

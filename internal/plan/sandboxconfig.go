@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -3,8 +3,8 @@ package plan
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/service/storeports"
+	"github.com/triggerd/triggerd/internal/model/cardoutbox"
+	"github.com/triggerd/triggerd/internal/store/storeports"
 )
 
 // If nobody acts, a stuck change stays in the outbox, and so its card's timers keep waiting (W17, waits). The plan

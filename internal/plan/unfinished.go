@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/rowscan"
+	"github.com/triggerd/triggerd/internal/store/rowscan"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/model/window"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

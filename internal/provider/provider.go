@@ -25,8 +25,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/trackercap"
-	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/model/trackercap"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/internal/text/marker"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

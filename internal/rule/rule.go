@@ -13,7 +13,7 @@ package rule
 import (
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/model/ruletype"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

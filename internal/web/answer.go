@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 )
 
 // runAnswer answers the question of a run. The field's name contains the launch's id, because a live

@@ -7,8 +7,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/api/listing"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/web/internal/editor"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )

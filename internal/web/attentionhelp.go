@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/base/problemkind"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/model/problemkind"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )

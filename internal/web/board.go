@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/model/display"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/web/internal/editor"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

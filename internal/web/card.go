@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/model/display"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/internal/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"

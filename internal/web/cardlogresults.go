@@ -2,7 +2,7 @@ package web
 
 import (
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

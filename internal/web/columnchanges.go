@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 )
 
 // columnChange is a change to a column that someone else has made, and that a save keeps.

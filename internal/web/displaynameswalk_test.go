@@ -14,7 +14,7 @@ import (
 	"golang.org/x/net/html"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/internal/testing/pagetext"
 	"github.com/triggerd/triggerd/internal/web/gallery"
 	"github.com/triggerd/triggerd/pkg/trigger"

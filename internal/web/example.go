@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/example"
+	"github.com/triggerd/triggerd/internal/manage/example"
 )
 
 // addExample adds the example, and shows the plan without a filter.

@@ -64,8 +64,8 @@ func TestFormWords_CoverTheMessages(t *testing.T) {
 	own := regexp.MustCompile(`has do$|^is empty: give|\[a-z0-9-\]$|event\.(kind|id|each|when)\b|auth_header`)
 	checked := 0
 	for _, pattern := range []string{
-		"../manage/config/*.go", "../../pkg/tracker/validate.go", "../../pkg/tracker/blockers.go", "../service/botcheck/*.go",
-		"../../pkg/trigger/match/*.go", "../api/connect.go", "../api/blockers.go", "../api/tokens.go", "../rule/lint/*.go",
+		"../manage/config/*.go", "../../pkg/tracker/validate.go", "../../pkg/tracker/blockers.go", "../rule/botcheck/*.go",
+		"../../pkg/trigger/match/*.go", "../api/connect.go", "../api/blockers.go", "../api/tokens.go", "../manage/lint/*.go",
 	} {
 		files, err := filepath.Glob(pattern)
 		require.NoError(t, err)

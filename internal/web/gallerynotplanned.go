@@ -7,8 +7,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/api/workflow"
-	"github.com/triggerd/triggerd/internal/editplan"
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/internal/web/gallery"
 	"github.com/triggerd/triggerd/internal/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"

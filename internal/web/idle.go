@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/text/duration"
-	"github.com/triggerd/triggerd/internal/wording"
 )
 
 // isIdleTimer reports whether an effect waits for a time that activity on its card postpones.

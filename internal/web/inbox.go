@@ -12,8 +12,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/api/listing"
 	"github.com/triggerd/triggerd/internal/base/cache"
-	"github.com/triggerd/triggerd/internal/service/httpcall"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/base/httpcall"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"

@@ -4,8 +4,8 @@ import (
 	"html/template"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
-	"github.com/triggerd/triggerd/internal/wording"
 )
 
 // linked is a part of a phrase: text in which web addresses become links.

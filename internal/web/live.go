@@ -15,7 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/api"
 	background "github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"

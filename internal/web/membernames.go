@@ -3,7 +3,7 @@ package web
 import (
 	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/rule/naming"
-	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

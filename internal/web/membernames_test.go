@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	chat "github.com/triggerd/triggerd/internal/service/message"
+	chat "github.com/triggerd/triggerd/internal/rule/message"
 )
 
 func TestMessagesLeaveOutThePrefixOfMembersTriggers(t *testing.T) {

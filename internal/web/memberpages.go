@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/base/waitcause"
-	"github.com/triggerd/triggerd/internal/service/httpcall"
+	"github.com/triggerd/triggerd/internal/base/httpcall"
+	"github.com/triggerd/triggerd/internal/model/waitcause"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/html"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/testing/pagetext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
 
-	chat "github.com/triggerd/triggerd/internal/service/message"
+	chat "github.com/triggerd/triggerd/internal/rule/message"
 	"github.com/triggerd/triggerd/internal/testing/pagetext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/testing/tier"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -140,7 +140,7 @@ func TestNoWaitSpeaksToMachines(t *testing.T) {
 	for _, name := range []string{"by", "note", "limit", "bot", "person", "blockers", "cycle", "trigger", "rival", "label", "text", "repository", "served", "budget", "used", "every", "error"} {
 		args = append(args, name, "some")
 	}
-	for _, code := range append(codes[wording.WaitCode](t, "../base/waitcause", "Code"), wording.WaitOrder) {
+	for _, code := range append(codes[wording.WaitCode](t, "../model/waitcause", "Code"), wording.WaitOrder) {
 		w := wording.NewWait(code, args...)
 		checkPlain(t, string(code), string(waitWords(string(code), w.String())))
 		_, words := waitVerdict(&ops.Foreseen{Why: ops.Answer(w.Answer), Wait: string(code), Short: w.Text})

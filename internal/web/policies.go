@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/service/httpcall"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/base/httpcall"
+	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 )
 
 // triggerGroup has the listed triggers of one policy, or those without a policy.

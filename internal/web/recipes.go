@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/triggerd/triggerd/internal/api/workflow"
-	"github.com/triggerd/triggerd/internal/text/botanswer"
+	"github.com/triggerd/triggerd/internal/model/botanswer"
 	"github.com/triggerd/triggerd/internal/text/nesting"
 	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/internal/web/internal/editor"

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 )
 
 // No page repeats a secret, so a form that comes back has lost the one that was typed. An empty input would keep the

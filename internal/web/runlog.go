@@ -5,8 +5,8 @@ import (
 	"hash/crc32"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/runlog"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/model/runlog"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 )
 
 // logItem is an entry of a run's log on its page, or several successful calls in one fold.

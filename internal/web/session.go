@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 )
 
 // A session is an API token in a cookie that scripts can't read. So there is one way to find

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	chat "github.com/triggerd/triggerd/internal/service/message"
+	chat "github.com/triggerd/triggerd/internal/rule/message"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 )
 
 func (p *Pages) startRoutes() {

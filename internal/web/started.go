@@ -10,7 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	background "github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

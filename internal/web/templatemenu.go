@@ -5,7 +5,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/rule/features"
-	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/internal/web/gallery"
 	"github.com/triggerd/triggerd/internal/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/server/apply"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

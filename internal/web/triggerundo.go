@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/text/cardname"
-	"github.com/triggerd/triggerd/internal/undo"
+	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/manage/undo"
+	"github.com/triggerd/triggerd/internal/model/cardname"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/web/internal/editor"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )

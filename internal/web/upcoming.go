@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/base/cron"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/plan"
-	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

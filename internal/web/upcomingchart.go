@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/plan"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 )
 
 // upcomingChartHeight is that of the chart's viewBox.

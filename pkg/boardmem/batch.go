@@ -13,7 +13,7 @@ import (
 
 	group "github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/service/bsondoc"
+	"github.com/triggerd/triggerd/internal/store/bsondoc"
 )
 
 // pace delays batches under load. Much of a transaction's cost does not depend on its size.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/clone"
+	"github.com/triggerd/triggerd/internal/model/botpace"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

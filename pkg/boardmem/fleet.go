@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/model/bulkwork"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/triggerd/triggerd/internal/service/storeformat"
+	"github.com/triggerd/triggerd/internal/store/storeformat"
 )
 
 // The format marker is a decimal number under this bucket and key. A file without it has format 2.

@@ -12,7 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
-	"github.com/triggerd/triggerd/internal/service/storeformat"
+	"github.com/triggerd/triggerd/internal/store/storeformat"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -18,8 +18,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/event"
 
-	"github.com/triggerd/triggerd/internal/service/archive"
-	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/store/archive"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/boardmongo"

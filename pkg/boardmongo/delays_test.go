@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/failures"
+	"github.com/triggerd/triggerd/internal/store/failures"
 	"github.com/triggerd/triggerd/internal/testing/outage"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

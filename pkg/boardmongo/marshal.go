@@ -9,7 +9,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
-	"github.com/triggerd/triggerd/internal/service/bsondoc"
+	"github.com/triggerd/triggerd/internal/store/bsondoc"
 )
 
 // edit returns what makes a stored document equal to v, except for the fields that are

@@ -9,7 +9,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
-	"github.com/triggerd/triggerd/internal/base/botpace"
+	"github.com/triggerd/triggerd/internal/model/botpace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -12,7 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
-	"github.com/triggerd/triggerd/internal/service/bsondoc"
+	"github.com/triggerd/triggerd/internal/store/bsondoc"
 )
 
 // write is a conditional update, or some inserts. If its shared command fails, it is

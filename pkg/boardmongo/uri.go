@@ -16,7 +16,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/topology"
 
-	"github.com/triggerd/triggerd/internal/service/majority"
+	"github.com/triggerd/triggerd/internal/store/majority"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

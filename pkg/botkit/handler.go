@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/signature"
+	"github.com/triggerd/triggerd/internal/base/signature"
 )
 
 // launchMaxBytes is the largest launch that is read.

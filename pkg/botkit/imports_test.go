@@ -17,7 +17,7 @@ func TestBotkitImportsNoServerCode(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", ".").Output()
 	require.NoError(t, err)
 	packages := strings.Fields(string(out))
-	require.Contains(t, packages, "github.com/triggerd/triggerd/internal/service/signature")
+	require.Contains(t, packages, "github.com/triggerd/triggerd/internal/base/signature")
 	for _, p := range packages {
 		require.NotRegexp(t, `go-github|ghinstallation|mongo-driver|cel-go|triggerd/(internal/provider/githubapi|pkg/launch|pkg/server)`, p)
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/model/runlog"
 	"github.com/triggerd/triggerd/internal/text/redact"
-	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

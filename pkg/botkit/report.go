@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/rest"
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/signature"
+	"github.com/triggerd/triggerd/internal/base/signature"
 )
 
 // HeaderWebhookSignature has the signatures of Standard Webhooks (https://www.standardwebhooks.com).

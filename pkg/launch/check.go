@@ -1,7 +1,7 @@
 package launch
 
 import (
-	"github.com/triggerd/triggerd/internal/service/botcheck"
+	"github.com/triggerd/triggerd/internal/rule/botcheck"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

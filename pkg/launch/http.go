@@ -23,8 +23,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/rest"
-	"github.com/triggerd/triggerd/internal/service/botcheck"
-	"github.com/triggerd/triggerd/internal/service/signature"
+	"github.com/triggerd/triggerd/internal/base/signature"
+	"github.com/triggerd/triggerd/internal/rule/botcheck"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/triggerd/triggerd/internal/service/signature"
+	"github.com/triggerd/triggerd/internal/base/signature"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/triggerd/triggerd/internal/service/message"
+	"github.com/triggerd/triggerd/internal/rule/message"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -5,7 +5,7 @@
 package seal
 
 import (
-	"github.com/triggerd/triggerd/internal/service/seal"
+	"github.com/triggerd/triggerd/internal/store/seal"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	command "github.com/triggerd/triggerd/internal/service/seal"
+	command "github.com/triggerd/triggerd/internal/store/seal"
 	"github.com/triggerd/triggerd/pkg/seal"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

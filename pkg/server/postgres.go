@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/manage/postgres/provision"
+	"github.com/triggerd/triggerd/internal/model/pgoutbox"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/base/httpcall"
+	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/engine/maintenance"
-	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/httpcall"
-	"github.com/triggerd/triggerd/internal/service/seal"
-	"github.com/triggerd/triggerd/internal/service/storeformat"
-	"github.com/triggerd/triggerd/internal/service/storeports"
+	"github.com/triggerd/triggerd/internal/store/seal"
+	"github.com/triggerd/triggerd/internal/store/storeformat"
+	"github.com/triggerd/triggerd/internal/store/storeports"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/seal"
-	"github.com/triggerd/triggerd/internal/service/storeformat"
+	"github.com/triggerd/triggerd/internal/store/seal"
+	"github.com/triggerd/triggerd/internal/store/storeformat"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/trigger"

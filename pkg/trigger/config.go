@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/model/format1"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/duration"
-	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

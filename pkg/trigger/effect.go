@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/text/format1"
+	"github.com/triggerd/triggerd/internal/model/format1"
 )
 
 // EffectKind is the stored class of a row; Effect.Job says what it does. An empty kind means launch.

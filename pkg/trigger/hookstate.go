@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/botpace"
+	"github.com/triggerd/triggerd/internal/model/botpace"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

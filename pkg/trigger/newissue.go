@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/trackercap"
+	"github.com/triggerd/triggerd/internal/model/trackercap"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -1,6 +1,6 @@
 package trigger
 
-import "github.com/triggerd/triggerd/internal/base/waitcause"
+import "github.com/triggerd/triggerd/internal/model/waitcause"
 
 // Outcome says how a done row ended.
 type Outcome string

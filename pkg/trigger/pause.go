@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/botpace"
-	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/model/botpace"
+	"github.com/triggerd/triggerd/internal/model/bulkwork"
 )
 
 // Pause stops launches of a bot, of a tenant (BotID empty), or of all tenants (both

@@ -1,7 +1,7 @@
 package trigger
 
 import (
-	"github.com/triggerd/triggerd/internal/text/consent"
+	"github.com/triggerd/triggerd/internal/model/consent"
 )
 
 // Permission is the decision about a request for permission.

@@ -393,7 +393,7 @@ type Store interface {
 }
 
 // InternalPorts is what triggerd's own packages need of a database that several processes share. Package
-// internal/service/storeports finds its other methods.
+// internal/store/storeports finds its other methods.
 type InternalPorts interface {
 	// CheckFormat returns an error if another process has changed the data to an unsupported format.
 	CheckFormat(ctx context.Context) error

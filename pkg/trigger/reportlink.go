@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/model/runlog"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
-	"github.com/triggerd/triggerd/internal/text/runlog"
 )
 
 // Signer makes message authentication codes that only the holders of the seal key can make.

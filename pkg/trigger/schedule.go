@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/cron"
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/pgoutbox"
+	"github.com/triggerd/triggerd/internal/model/pgoutbox"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

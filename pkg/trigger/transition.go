@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/model/bulkwork"
 )
 
 // Step is one change of a row by the engine: a condition, and the fields to set. A

@@ -12,8 +12,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/engine/links"
-	"github.com/triggerd/triggerd/internal/service/history"
-	"github.com/triggerd/triggerd/internal/service/storeports"
+	"github.com/triggerd/triggerd/internal/store/history"
+	"github.com/triggerd/triggerd/internal/store/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -2,8 +2,8 @@ package outbox
 
 import (
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
-	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/text/changejson"
+	"github.com/triggerd/triggerd/internal/model/cardoutbox"
+	"github.com/triggerd/triggerd/internal/model/changejson"
 )
 
 const mib = 1 << 20

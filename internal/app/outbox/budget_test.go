@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/model/cardoutbox"
 )
 
 func TestBudget_ATenantGetsAtMostAQuarter(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/triggerd/triggerd/internal/app/keyed"
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
-	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/task"
+	"github.com/triggerd/triggerd/internal/model/cardoutbox"
 )
 
 const (

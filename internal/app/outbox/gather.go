@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
-	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/model/cardoutbox"
 )
 
 // In a backlog, the pages of several reads form one cohort, and the next cohort waits for most of that one. So each step

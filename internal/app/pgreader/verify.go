@@ -8,7 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/app/keyed"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
-	"github.com/triggerd/triggerd/internal/base/pgoutbox"
+	"github.com/triggerd/triggerd/internal/model/pgoutbox"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -13,9 +13,9 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/storage"
-	"github.com/triggerd/triggerd/internal/service/majority"
-	"github.com/triggerd/triggerd/internal/service/member"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/majority"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/app/postgres/appdb"
 	"github.com/triggerd/triggerd/internal/manage/postgres/handler"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
 

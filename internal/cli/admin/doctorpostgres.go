@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/triggerd/triggerd/internal/app/postgres/appdb"
-	"github.com/triggerd/triggerd/internal/base/pgoutbox"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/model/pgoutbox"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/storage"
-	"github.com/triggerd/triggerd/internal/service/migrate"
-	"github.com/triggerd/triggerd/internal/service/storeformat"
+	"github.com/triggerd/triggerd/internal/cli/migrate"
+	"github.com/triggerd/triggerd/internal/store/storeformat"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )

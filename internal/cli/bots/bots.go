@@ -8,7 +8,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
-	"github.com/triggerd/triggerd/internal/text/botanswer"
+	"github.com/triggerd/triggerd/internal/model/botanswer"
 )
 
 // BotsCmd is `triggerd bots`.

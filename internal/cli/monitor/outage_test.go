@@ -20,7 +20,7 @@ import (
 	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/outage"
 	"github.com/triggerd/triggerd/internal/web"

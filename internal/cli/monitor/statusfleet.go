@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
-	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/service/majority"
+	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/store/majority"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
-	"github.com/triggerd/triggerd/internal/example"
+	"github.com/triggerd/triggerd/internal/manage/example"
 )
 
 // DemoCommands are the commands of another group that the demo shows.

@@ -16,8 +16,8 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
-	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/base/smallfile"
-	"github.com/triggerd/triggerd/internal/convert"
+	"github.com/triggerd/triggerd/internal/cli/convert"
 )
 
 // forgeDirs are the directories whose subdirectory workflows a forge runs.

@@ -12,11 +12,11 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
-	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/text/consent"
+	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/manage/undo"
+	"github.com/triggerd/triggerd/internal/model/consent"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/text/instant"
-	"github.com/triggerd/triggerd/internal/undo"
-	"github.com/triggerd/triggerd/internal/wording"
 )
 
 // undoShown is how many restored values the question lists.

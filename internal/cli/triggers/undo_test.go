@@ -12,8 +12,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
-	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/undo"
+	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/manage/undo"
 )
 
 func TestUndo_ShowsProgressAfterEachStep(t *testing.T) {

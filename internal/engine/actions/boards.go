@@ -6,7 +6,7 @@ import (
 	"errors"
 
 	"github.com/triggerd/triggerd/internal/engine/rows"
-	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/model/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/engine/writestate"
-	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
+	"github.com/triggerd/triggerd/internal/store/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/order"
 	"github.com/triggerd/triggerd/internal/engine/closing"
 	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/model/order"
+	"github.com/triggerd/triggerd/internal/model/ruletype"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
-	"github.com/triggerd/triggerd/internal/rule/ruletype"
-	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
-	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/model/waitcause"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

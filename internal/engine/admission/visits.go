@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/model/bulkwork"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

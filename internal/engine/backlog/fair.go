@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/model/bulkwork"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/botpace"
-	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/engine/limits"
 	"github.com/triggerd/triggerd/internal/engine/pace"
 	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/model/botpace"
+	"github.com/triggerd/triggerd/internal/model/waitcause"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -3,10 +3,10 @@ package gate
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/base/botpace"
-	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/engine/pace"
 	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/model/botpace"
+	"github.com/triggerd/triggerd/internal/model/waitcause"
 	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

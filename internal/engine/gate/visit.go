@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/engine/admission"
 	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/model/botpace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/engine/rows"
-	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -5,9 +5,9 @@ package pace
 import (
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/trackercap"
-	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/model/trackercap"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

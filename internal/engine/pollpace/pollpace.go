@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/loop"
 )
 
 // Default is the default interval of a loop that has work.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/fair"
-	"github.com/triggerd/triggerd/internal/base/shards"
+	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/engine/rows"
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/store/shards"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/store/member"
 )
 
 // readTokens ends the streams whose tokens are no longer valid.

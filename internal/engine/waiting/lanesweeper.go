@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/shards"
+	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/internal/engine/rows"
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/store/shards"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/engine/meter"
 	"github.com/triggerd/triggerd/internal/engine/rows"
-	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/model/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"

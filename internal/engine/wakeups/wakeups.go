@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/loop"
 )
 
 // gatherMax is how long a wake-up waits for the inserts of other tenants (T6, fair between tenants).

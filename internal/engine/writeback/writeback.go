@@ -12,11 +12,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/bulkwork"
-	"github.com/triggerd/triggerd/internal/base/trackercap"
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/engine/pace"
 	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/model/bulkwork"
+	"github.com/triggerd/triggerd/internal/model/trackercap"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/base/trackercap"
-	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/model/trackercap"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

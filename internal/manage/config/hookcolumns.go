@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

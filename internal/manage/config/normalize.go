@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/cron"
-	"github.com/triggerd/triggerd/internal/rule/lint"
+	"github.com/triggerd/triggerd/internal/base/cron"
+	"github.com/triggerd/triggerd/internal/manage/lint"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/manage/lint"
 	"github.com/triggerd/triggerd/internal/rule/chain"
-	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/rule/listed"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/manage/lint"
 	"github.com/triggerd/triggerd/internal/rule/chain"
-	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )

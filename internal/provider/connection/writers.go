@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/internal/rule/reposcope"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

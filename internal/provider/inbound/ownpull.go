@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/engine/oldpaths"
+	"github.com/triggerd/triggerd/internal/model/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/model/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
-	"github.com/triggerd/triggerd/internal/service/restored"
+	"github.com/triggerd/triggerd/internal/store/restored"
 )
 
 // markForgottenWrites marks the changes that may be parts of triggerd's own closing or lock. A restored card has no

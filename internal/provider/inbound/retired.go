@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/base/retired"
+	"github.com/triggerd/triggerd/internal/model/retired"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

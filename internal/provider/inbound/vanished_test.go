@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/base/pausedby"
+	"github.com/triggerd/triggerd/internal/model/pausedby"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -3,9 +3,9 @@ package mirror
 import (
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/model/lockstate"
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/text/lockstate"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/model/format1"
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/text/format1"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

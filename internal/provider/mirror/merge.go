@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/model/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/engine/closing"
+	"github.com/triggerd/triggerd/internal/model/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

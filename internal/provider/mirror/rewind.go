@@ -5,9 +5,9 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/base/order"
+	"github.com/triggerd/triggerd/internal/model/order"
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

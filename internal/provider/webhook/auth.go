@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/signature"
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/service/signature"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -2,9 +2,9 @@
 package actionfield
 
 import (
-	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/model/lockstate"
+	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/internal/text/duedate"
-	"github.com/triggerd/triggerd/internal/text/lockstate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

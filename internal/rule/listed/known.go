@@ -2,7 +2,7 @@ package listed
 
 import (
 	"github.com/triggerd/triggerd/internal/base/cache"
-	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/store/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/declared"
-	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/model/display"
+	"github.com/triggerd/triggerd/internal/store/declared"
 	"github.com/triggerd/triggerd/internal/text/spelling"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )

@@ -8,10 +8,10 @@ package naming
 import (
 	"cmp"
 
+	"github.com/triggerd/triggerd/internal/model/display"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/rule/words"
-	"github.com/triggerd/triggerd/internal/service/member"
-	"github.com/triggerd/triggerd/internal/text/display"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/store/declared"
 )
 
 // Source is a tracker.NameSource that also names triggers, for the templates of an application's cards.

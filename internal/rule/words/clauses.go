@@ -3,8 +3,8 @@ package words
 import (
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/model/display"
 	"github.com/triggerd/triggerd/internal/rule"
-	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )

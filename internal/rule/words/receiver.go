@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/display"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/model/display"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -3,7 +3,7 @@ package words
 import (
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/base/cron"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/coder/acp-go-sdk"
 
+	"github.com/triggerd/triggerd/internal/model/runlog"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
-	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -9,9 +9,9 @@ import (
 	"github.com/coder/acp-go-sdk"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/model/runlog"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/testing/acptest"
-	"github.com/triggerd/triggerd/internal/text/runlog"
 )
 
 // withoutTimes returns the entries of a log, other than the runner's own.

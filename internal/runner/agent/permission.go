@@ -9,8 +9,8 @@ import (
 
 	"github.com/coder/acp-go-sdk"
 
-	"github.com/triggerd/triggerd/internal/text/consent"
-	"github.com/triggerd/triggerd/internal/text/runlog"
+	"github.com/triggerd/triggerd/internal/model/consent"
+	"github.com/triggerd/triggerd/internal/model/runlog"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

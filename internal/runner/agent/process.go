@@ -16,8 +16,8 @@ import (
 
 	"github.com/coder/acp-go-sdk"
 
+	"github.com/triggerd/triggerd/internal/model/runlog"
 	"github.com/triggerd/triggerd/internal/runner/job"
-	"github.com/triggerd/triggerd/internal/text/runlog"
 )
 
 // The bounds of an agent's output.

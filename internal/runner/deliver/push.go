@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/model/runlog"
 	"github.com/triggerd/triggerd/internal/runner/git"
-	"github.com/triggerd/triggerd/internal/text/runlog"
 )
 
 // errOvertaken means that the branch has changed on origin since the runner fetched it.

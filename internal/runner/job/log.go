@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/model/runlog"
 	"github.com/triggerd/triggerd/internal/text/redact"
-	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/internal/text/secrets"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -7,7 +7,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/httpcall"
+	"github.com/triggerd/triggerd/internal/base/httpcall"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

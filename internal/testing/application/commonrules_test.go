@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/message"
+	"github.com/triggerd/triggerd/internal/rule/message"
 )
 
 // commonRule is an automation that other board products offer, or that their users have asked for.

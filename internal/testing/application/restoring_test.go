@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/archive"
+	"github.com/triggerd/triggerd/internal/store/archive"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 )
 

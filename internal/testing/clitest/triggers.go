@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/seal"
+	"github.com/triggerd/triggerd/internal/store/seal"
 )
 
 // GoodTriggers is a valid triggers.yaml, whose secrets WriteTriggers provides.

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/api"
-	triggerd "github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/service/seal"
+	triggerd "github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/store/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"

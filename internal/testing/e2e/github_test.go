@@ -18,8 +18,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	api "github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/service/seal"
+	api "github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/store/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/random"

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/api"
-	apiclient "github.com/triggerd/triggerd/internal/service/client"
+	apiclient "github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/manage/undo"
 	"github.com/triggerd/triggerd/internal/testing/tier"
-	"github.com/triggerd/triggerd/internal/undo"
 )
 
 // mistake takes the label agent and the column from the card.

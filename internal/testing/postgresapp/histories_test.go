@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/archive"
+	"github.com/triggerd/triggerd/internal/store/archive"
 	"github.com/triggerd/triggerd/internal/testing/oracle"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testpg"

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/app/outboxwait"
-	"github.com/triggerd/triggerd/internal/base/pgoutbox"
+	"github.com/triggerd/triggerd/internal/model/pgoutbox"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

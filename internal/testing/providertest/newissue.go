@@ -19,8 +19,8 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/base/bulkwork"
-	"github.com/triggerd/triggerd/internal/service/restored"
+	"github.com/triggerd/triggerd/internal/model/bulkwork"
+	"github.com/triggerd/triggerd/internal/store/restored"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"

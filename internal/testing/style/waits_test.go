@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/model/waitcause"
 )
 
 // Only the table, the checks that begin or end a wait, and queries need a waiting reason's constant.
@@ -24,7 +24,7 @@ func TestFewFilesNameAWaitingReason(t *testing.T) {
 	}
 	constant := regexp.MustCompile(`Reason(?i:` + strings.Join(names, "|") + `)\b`)
 	comment := regexp.MustCompile(`(?m)^\s*//.*`)
-	files := []string{"internal/base/waitcause/table.go"}
+	files := []string{"internal/model/waitcause/table.go"}
 	repository := os.DirFS("../../..")
 	for _, root := range []string{"cmd", "internal", "pkg"} {
 		require.NoError(t, fs.WalkDir(repository, root, func(path string, _ fs.DirEntry, err error) error {

@@ -17,7 +17,7 @@ var corePackages = []string{
 	"./internal/testing/manytenants",
 	"./internal/testing/postgresapp",
 	"./internal/testing/storetest",
-	"./internal/undo",
+	"./internal/manage/undo",
 	"./pkg/boardmem",
 	"./pkg/boardmongo",
 	"./pkg/server",

@@ -104,8 +104,8 @@ func TestRunSteps_UsesTheCacheOnlyWithTheSameTools(t *testing.T) {
 // The linker ignores -X for a variable that does not exist, and the run would then pass without any delay.
 func TestJitterNamesTheVariableOfPackageLoop(t *testing.T) {
 	t.Parallel()
-	require.Contains(t, options{jitter: "7"}.goFlags(""), "-X "+module+"/internal/loop.lagSeed=7'")
-	source, err := os.ReadFile("../../loop/lag.go")
+	require.Contains(t, options{jitter: "7"}.goFlags(""), "-X "+module+"/internal/base/loop.lagSeed=7'")
+	source, err := os.ReadFile("../../base/loop/lag.go")
 	require.NoError(t, err)
 	require.Contains(t, string(source), "\nvar lagSeed string\n")
 }

@@ -102,7 +102,7 @@ func steps(cores int) []step {
 		name:  "race",
 		about: "the concurrency tests, with the race detector",
 		packages: []string{
-			"./internal/testing/enginetest", "./internal/loop", "./internal/base/startstop", "./internal/engine/stream", "./pkg/boardmem",
+			"./internal/testing/enginetest", "./internal/base/loop", "./internal/base/startstop", "./internal/engine/stream", "./pkg/boardmem",
 			"./pkg/trigger/board", "./pkg/trigger/engine", "./internal/engine/admission",
 		},
 		run:       raceTests,
@@ -223,7 +223,7 @@ func (o options) testEnv() []string {
 func (o options) goFlags(base string) string {
 	flags := base + " -buildvcs=false" // otherwise each commit would change the binary, and rerun its tests
 	if o.jitter != "" {
-		flags += " '-ldflags=-w -X " + module + "/internal/loop.lagSeed=" + o.jitter + "'"
+		flags += " '-ldflags=-w -X " + module + "/internal/base/loop.lagSeed=" + o.jitter + "'"
 	}
 	return strings.TrimSpace(flags)
 }

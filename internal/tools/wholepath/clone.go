@@ -79,7 +79,7 @@ func (s *site) cloneDocuments(ctx context.Context, collection string) error {
 	return err
 }
 
-// sealLike seals the bots' secret for another owner, as internal/service/seal does.
+// sealLike seals the bots' secret for another owner, as internal/store/seal does.
 func sealLike(sealed, owner string) string {
 	parts := strings.SplitN(sealed, ":", 3)
 	format, keyID := parts[0], parts[1]

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/pausedby"
-	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/manage/config"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/model/pausedby"
+	"github.com/triggerd/triggerd/internal/plan/handover"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"

@@ -1,7 +1,7 @@
 package apply
 
 import (
-	"github.com/triggerd/triggerd/internal/service/botcheck"
+	"github.com/triggerd/triggerd/internal/rule/botcheck"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/triggerd/triggerd/internal/app/outboxwait"
-	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/manage/config"
+	"github.com/triggerd/triggerd/internal/plan/handover"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

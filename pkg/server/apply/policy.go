@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/base/pausedby"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/model/pausedby"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/handover"
+	"github.com/triggerd/triggerd/internal/plan/handover"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/engine/closing"
-	"github.com/triggerd/triggerd/internal/service/rowscan"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
+	"github.com/triggerd/triggerd/internal/store/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"

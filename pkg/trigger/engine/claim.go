@@ -13,7 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/engine/admission"
 	"github.com/triggerd/triggerd/internal/engine/gate"
 	"github.com/triggerd/triggerd/internal/engine/rows"
-	"github.com/triggerd/triggerd/internal/service/storeports"
+	"github.com/triggerd/triggerd/internal/store/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/base/retired"
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/engine/waiting"
+	"github.com/triggerd/triggerd/internal/model/retired"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/triggerd/triggerd/internal/engine/rows"
-	"github.com/triggerd/triggerd/internal/service/message"
+	"github.com/triggerd/triggerd/internal/rule/message"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )

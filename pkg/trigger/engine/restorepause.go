@@ -3,9 +3,9 @@ package engine
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/engine/rows"
-	"github.com/triggerd/triggerd/internal/service/restored"
+	"github.com/triggerd/triggerd/internal/model/waitcause"
+	"github.com/triggerd/triggerd/internal/store/restored"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/engine/runs"
 	"github.com/triggerd/triggerd/internal/engine/waiting"
-	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

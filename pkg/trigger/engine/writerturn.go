@@ -8,8 +8,8 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/engine/turnwait"
 	"github.com/triggerd/triggerd/internal/engine/wakeups"
-	"github.com/triggerd/triggerd/internal/service/chain"
-	"github.com/triggerd/triggerd/internal/service/storeports"
+	"github.com/triggerd/triggerd/internal/store/chain"
+	"github.com/triggerd/triggerd/internal/store/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"cel.dev/cel-go/common/ast"
 
-	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/model/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -11,7 +11,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"github.com/ncruces/go-strftime"
 
-	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/base/cron"
 	"github.com/triggerd/triggerd/internal/text/duration"
 )
 

@@ -3,7 +3,7 @@ package match
 import (
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/lockstate"
+	"github.com/triggerd/triggerd/internal/model/lockstate"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

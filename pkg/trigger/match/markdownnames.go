@@ -6,8 +6,8 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/triggerd/triggerd/internal/model/display"
 	"github.com/triggerd/triggerd/internal/text/disarm"
-	"github.com/triggerd/triggerd/internal/text/display"
 )
 
 // isMarkdown reports whether readers may show a text of an action as Markdown.

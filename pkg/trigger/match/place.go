@@ -3,7 +3,7 @@ package match
 import (
 	"cmp"
 
-	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/model/display"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/engine/writestate"
-	"github.com/triggerd/triggerd/internal/text/display"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/model/display"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/storeports"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/pausedby"
+	"github.com/triggerd/triggerd/internal/model/pausedby"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/failures"
+	"github.com/triggerd/triggerd/internal/store/failures"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

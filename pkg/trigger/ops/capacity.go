@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/botpace"
-	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/engine/limits"
 	"github.com/triggerd/triggerd/internal/engine/pace"
-	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/model/botpace"
+	"github.com/triggerd/triggerd/internal/model/display"
+	"github.com/triggerd/triggerd/internal/model/waitcause"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/text/rate"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

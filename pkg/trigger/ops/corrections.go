@@ -3,8 +3,8 @@ package ops
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/service/member"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

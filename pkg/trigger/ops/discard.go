@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/engine/timers"
-	"github.com/triggerd/triggerd/internal/service/rowscan"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
+	"github.com/triggerd/triggerd/internal/store/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/failures"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/failures"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/failures"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/failures"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

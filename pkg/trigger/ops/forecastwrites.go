@@ -3,9 +3,9 @@ package ops
 import (
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/chain"
+	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
-	"github.com/triggerd/triggerd/internal/base/pausedby"
-	"github.com/triggerd/triggerd/internal/base/problemkind"
-	"github.com/triggerd/triggerd/internal/base/waitcause"
-	"github.com/triggerd/triggerd/internal/service/storeports"
-	"github.com/triggerd/triggerd/internal/service/suspects"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/model/pausedby"
+	"github.com/triggerd/triggerd/internal/model/problemkind"
+	"github.com/triggerd/triggerd/internal/model/waitcause"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/storeports"
+	"github.com/triggerd/triggerd/internal/store/suspects"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -3,7 +3,7 @@ package ops
 import (
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/problemkind"
+	"github.com/triggerd/triggerd/internal/model/problemkind"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/model/waitcause"
 	"github.com/triggerd/triggerd/internal/rule/naming"
-	"github.com/triggerd/triggerd/internal/service/declared"
-	"github.com/triggerd/triggerd/internal/service/failures"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/declared"
+	"github.com/triggerd/triggerd/internal/store/failures"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

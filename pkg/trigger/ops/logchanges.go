@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/declared"
-	"github.com/triggerd/triggerd/internal/service/history"
-	"github.com/triggerd/triggerd/internal/text/display"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/model/display"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/declared"
+	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

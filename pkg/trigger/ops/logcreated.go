@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -3,8 +3,8 @@ package ops
 import (
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/history"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

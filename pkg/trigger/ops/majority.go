@@ -1,6 +1,6 @@
 package ops
 
-import "github.com/triggerd/triggerd/internal/service/majority"
+import "github.com/triggerd/triggerd/internal/store/majority"
 
 // TroubleNoMajority says that the database can't confirm writes. No gauge or alert has this kind, because both
 // need a write.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/naming"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

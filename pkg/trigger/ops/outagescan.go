@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/failures"
-	"github.com/triggerd/triggerd/internal/service/storeports"
+	"github.com/triggerd/triggerd/internal/store/failures"
+	"github.com/triggerd/triggerd/internal/store/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/botpace"
-	"github.com/triggerd/triggerd/internal/service/failures"
+	"github.com/triggerd/triggerd/internal/model/botpace"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/failures"
 	"github.com/triggerd/triggerd/internal/text/address"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

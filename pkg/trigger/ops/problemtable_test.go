@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/base/problemkind"
+	"github.com/triggerd/triggerd/internal/model/problemkind"
 	"github.com/triggerd/triggerd/internal/rule/naming"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/problemkind"
-	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/internal/engine/maintenance"
+	"github.com/triggerd/triggerd/internal/model/problemkind"
+	"github.com/triggerd/triggerd/internal/store/shards"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/suspects"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/suspects"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -3,7 +3,7 @@ package ops
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/service/failures"
+	"github.com/triggerd/triggerd/internal/store/failures"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

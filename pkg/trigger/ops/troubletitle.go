@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/majority"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/majority"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

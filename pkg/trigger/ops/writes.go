@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/engine/writestate"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -12,9 +12,9 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/model/changejson"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 	"github.com/triggerd/triggerd/internal/testing/wait"
-	"github.com/triggerd/triggerd/internal/text/changejson"
 )
 
 // card is a card as triggerd has it, and as the fields "create", "import" and "state" describe it.

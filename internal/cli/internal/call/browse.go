@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

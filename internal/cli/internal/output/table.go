@@ -10,8 +10,8 @@ import (
 	"golang.org/x/term"
 	"golang.org/x/text/width"
 
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/text/redact"
-	"github.com/triggerd/triggerd/internal/wording"
 )
 
 // TableWidth is the greatest width of a table. -o wide has no limit.

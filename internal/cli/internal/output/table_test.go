@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/text/yamltext"
-	"github.com/triggerd/triggerd/internal/wording"
 )
 
 // Long texts are shortened to fit, never names and ids. Columns that are empty are left out.

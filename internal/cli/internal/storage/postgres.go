@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/app/postgres/appdb"
-	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/cli/internal/build"
 	"github.com/triggerd/triggerd/internal/manage/postgres/handler"
-	"github.com/triggerd/triggerd/internal/service/botcheck"
+	"github.com/triggerd/triggerd/internal/model/pgoutbox"
+	"github.com/triggerd/triggerd/internal/rule/botcheck"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/api/listing"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"

@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/model/pgoutbox"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/model/window"
 )
 
 // GraphQL has no conditional requests. So while nothing changes, most fast polls replace their queries with one

@@ -13,7 +13,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/model/window"
 	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/githubsync/access"
 	"github.com/triggerd/triggerd/internal/provider/githubsync/writeback"

@@ -14,8 +14,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/provider/githubsync"
-	"github.com/triggerd/triggerd/internal/service/client"
 )
 
 // The sample's tenant and board.

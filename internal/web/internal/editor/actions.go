@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/model/lockstate"
+	"github.com/triggerd/triggerd/internal/model/ruletype"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
-	"github.com/triggerd/triggerd/internal/rule/ruletype"
-	"github.com/triggerd/triggerd/internal/service/history"
-	"github.com/triggerd/triggerd/internal/text/lockstate"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -1,7 +1,7 @@
 package editor
 
 import (
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 )
 
 // This file has the field for the address of a new Slack channel or webhook. Saving creates its bot.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/rule/lint"
+	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/manage/lint"
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
-	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"

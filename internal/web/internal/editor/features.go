@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/model/display"
 	"github.com/triggerd/triggerd/internal/rule/features"
-	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

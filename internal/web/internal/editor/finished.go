@@ -3,7 +3,7 @@ package editor
 import (
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/rule/lint"
+	"github.com/triggerd/triggerd/internal/manage/lint"
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/base/cron"
 	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/client"
 )
 
 // A line that the visitor has added stays until they remove it. While its input is empty, it prevents a save: without

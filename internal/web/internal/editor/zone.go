@@ -3,7 +3,7 @@ package editor
 import (
 	"cmp"
 
-	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/store/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
