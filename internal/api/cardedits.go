@@ -7,6 +7,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
+	"github.com/triggerd/triggerd/internal/engine/writestate"
 	"github.com/triggerd/triggerd/internal/store/chain"
 	"github.com/triggerd/triggerd/internal/store/declared"
 	"github.com/triggerd/triggerd/internal/store/member"
@@ -15,7 +17,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // edit changes a card and returns the event that reports the change, or nil if nothing
@@ -47,7 +48,7 @@ func (a *API) changer(ctx context.Context, tenantID, cardID string, match *Match
 		} else if event.Actor.Kind == tracker.ActorBot {
 			// The change may be the bot's reaction to a launch. The cause links the two, so
 			// that loops are recognized.
-			if event.Cause, err = engine.InheritedCause(ctx, a.Store, tenantID, card.BoardID, cardID, now); err != nil {
+			if event.Cause, err = rows.InheritedCause(ctx, a.Store, tenantID, card.BoardID, cardID, now); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -333,7 +334,7 @@ func editing(e tracker.Edit) edit {
 // and one of a group replaces the others.
 func (a *API) labeling(b *NamesBody) edit {
 	return func(ctx context.Context, card *tracker.Card, _ time.Time) (*tracker.BoardEvent, error) {
-		change, err := engine.LabelsAsMove(ctx, a.Store, card, tracker.Edit{AddLabels: texts[string](b.Add), RemoveLabels: texts[string](b.Remove)})
+		change, err := writestate.LabelsAsMove(ctx, a.Store, card, tracker.Edit{AddLabels: texts[string](b.Add), RemoveLabels: texts[string](b.Remove)})
 		if err != nil {
 			return nil, err
 		}

@@ -9,9 +9,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/engine/runs"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // runRights has the operations that a run may call for its own card, and the right that each needs.
@@ -23,8 +23,8 @@ var runRights = map[string]trigger.Right{
 type runKey struct{}
 
 // callingRun returns the run that makes the call with its own credential, or nil.
-func callingRun(ctx context.Context) *engine.Credential {
-	run, _ := ctx.Value(runKey{}).(*engine.Credential)
+func callingRun(ctx context.Context) *runs.Credential {
+	run, _ := ctx.Value(runKey{}).(*runs.Credential)
 	return run
 }
 
@@ -71,7 +71,7 @@ func (a *API) asRun(ctx huma.Context, credential string) (huma.Context, error) {
 
 // refuseRun returns why the run may not make the call; "" if it may. It does not reveal whether
 // another card exists.
-func (a *API) refuseRun(ctx huma.Context, run *engine.Credential) (why string, err error) {
+func (a *API) refuseRun(ctx huma.Context, run *runs.Credential) (why string, err error) {
 	row := run.Row
 	right, known := runRights[ctx.Operation().OperationID]
 	switch {
@@ -101,7 +101,7 @@ func (a *API) refuseRun(ctx huma.Context, run *engine.Credential) (why string, e
 }
 
 // lacksRight says that the run's bot lacks a right.
-func lacksRight(run *engine.Credential, right trigger.Right) string {
+func lacksRight(run *runs.Credential, right trigger.Right) string {
 	return fmt.Sprintf("runs of the bot %s lack the right %q: add it to the bot's field may", run.Bot.Name(), right)
 }
 

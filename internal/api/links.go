@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	enginelinks "github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // PullStates maps a card's links to the states of their pull requests.
@@ -34,6 +34,6 @@ func (a *API) linking(tenantID string, f edit) edit {
 		if card.AppKey != "" && !slices.Equal(had, card.Links) { // the board allows it, because runs report pull requests
 			return nil, &trigger.RefusedError{Op: "change card", ID: card.ID, Why: "the card has a key, so only its application can change its links"}
 		}
-		return event, engine.ResolveLinks(ctx, a.Store, tenantID, card, had)
+		return event, enginelinks.Resolve(ctx, a.Store, tenantID, card, had)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/store/seal"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
@@ -277,7 +278,7 @@ func (w *previewed) changeByBot(t *testing.T, card *tracker.Card) {
 		return
 	}
 	move := func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		cause, err := engine.InheritedCause(t.Context(), w.store, "acme", card.BoardID, card.ID, now)
+		cause, err := rows.InheritedCause(t.Context(), w.store, "acme", card.BoardID, card.ID, now)
 		e := &tracker.BoardEvent{Kind: tracker.KindMoved, FromColumn: card.ColumnID, ToColumn: column, Actor: tracker.Actor{Kind: tracker.ActorBot, ID: "b0"}, Cause: cause}
 		card.ColumnID = column
 		return card, e, err

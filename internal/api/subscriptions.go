@@ -5,13 +5,13 @@ import (
 	"errors"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/waiting"
 	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/internal/model/pausedby"
 	"github.com/triggerd/triggerd/internal/plan/repair"
 	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -153,7 +153,7 @@ func (a *API) subscriptionDelete(ctx context.Context, s *trigger.Subscription) (
 		return repair.AbandonedWithTrigger(ctx, a.storeOfLaunches(s), s)
 	})
 	if s.Waits() || s.Schedule.Refresh {
-		_ = engine.LookAtWaiting(ctx, a.Store, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, nil)
+		_ = waiting.Recheck(ctx, a.Store, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, nil)
 	}
 	return []Dangling{}, nil
 }

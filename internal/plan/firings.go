@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/task"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/model/retired"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -97,7 +98,7 @@ func (f *Firing) Play(ctx context.Context) (*FirstStep, error) {
 	p.steps = nil // other rows of the card may have added holds
 	p.held = nil
 	if f.row == nil {
-		f.row = new(engine.NewRow(sub, p.box.emit(f.Event), p.box))
+		f.row = new(rows.New(sub, p.box.emit(f.Event), p.box))
 		p.box.insert(f.row)
 	}
 	if err := task.Run(nil, func() error { return p.advance(ctx, f.row) }); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -63,7 +64,7 @@ func TestAnEarlierLinkUnderASubPathIsKeptAndFound(t *testing.T) {
 		return card, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}}, nil
 	})
 	require.NoError(t, err)
-	cards, err := engine.Links{Store: store, Board: board}.Cards(t.Context(), "acme", link)
+	cards, err := links.Links{Store: store, Board: board}.Cards(t.Context(), "acme", link)
 	require.NoError(t, err)
 	require.Len(t, cards, 1)
 	edit := tracker.Edit{Links: &[]string{link}}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -35,7 +36,7 @@ func TestLinksInTheWebUI(t *testing.T) {
 	require.Equal(t, http.StatusCreated, created.Status, created.Body)
 	merge := &tracker.PullRequest{URL: url, State: tracker.PullMerged, MergedAt: time.Now(), MergedBy: tracker.Actor{Kind: tracker.ActorHuman, ID: "lisa"}}
 	for _, pr := range []*tracker.PullRequest{{URL: url, State: tracker.PullOpen}, merge} {
-		_, err := engine.Links{Store: s.Mem, Board: engine.NewBoard(s.Mem, zerolog.Nop())}.TrackPull(t.Context(), "acme", pr)
+		_, err := links.Links{Store: s.Mem, Board: engine.NewBoard(s.Mem, zerolog.Nop())}.TrackPull(t.Context(), "acme", pr)
 		require.NoError(t, err)
 	}
 	s.run(t)

@@ -12,6 +12,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/engine/maintenance"
+	"github.com/triggerd/triggerd/internal/engine/runs"
+	"github.com/triggerd/triggerd/internal/engine/waiting"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -81,17 +83,17 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Sweeper },
 		},
 		{
-			"lanes", engine.LaneSweepDefault,
+			"lanes", waiting.SweepEvery,
 			map[string]int{"find trigger_effects": 2},
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Lanes },
 		},
 		{
-			"announcer", engine.AnnounceEveryDefault,
+			"announcer", runs.AnnounceEvery,
 			map[string]int{"find trigger_effects": 1},
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Announcer },
 		},
 		{
-			"scheduler", engine.ScheduleEveryDefault,
+			"scheduler", waiting.ScheduleEvery,
 			map[string]int{"find trigger_subscriptions": 1},
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Scheduler },
 		},

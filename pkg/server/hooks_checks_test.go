@@ -7,11 +7,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func TestTheDelayOfAFailedCheckEndsWithoutAWebhookOrPoll(t *testing.T) {
@@ -35,7 +35,7 @@ func TestTheDelayOfAFailedCheckEndsWithoutAWebhookOrPoll(t *testing.T) {
 	gh.Clock(func() time.Time { return time.Now().Add(3*time.Second - tracker.ChecksDelayMax) })
 	pull.Status("lint", "failure")
 	require.Eventually(t, func() bool { return slices.Contains(b.Kinds(t), tracker.KindChecksFailed) }, servertest.Wait, servertest.Tick)
-	known, err := engine.Links{Store: b.Mem}.Feedback(t.Context(), "acme", pull.URL())
+	known, err := links.Links{Store: b.Mem}.Feedback(t.Context(), "acme", pull.URL())
 	require.NoError(t, err)
 	require.Equal(t, "lisa", known.Feedback.PushedBy, "without workflows, only the webhook tells")
 }

@@ -6,11 +6,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // pullNews returns a function that waits for the webhooks, and returns the events of pull requests since its last call.
@@ -55,7 +55,7 @@ func TestWebhooksBringThePullRequestsFeedback(t *testing.T) {
 	require.Contains(t, b.Kinds(t), tracker.KindReview)
 	review.Threads[0].Resolve("lisa")
 	require.Empty(t, news())
-	known, err := engine.Links{Store: b.Mem}.Feedback(t.Context(), "acme", pull.URL())
+	known, err := links.Links{Store: b.Mem}.Feedback(t.Context(), "acme", pull.URL())
 	require.NoError(t, err)
 	require.True(t, known.Feedback.Reviews[0].Comments[0].Resolved)
 	require.Equal(t, pull.Head(), known.Feedback.Reviews[0].Commit)

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/triggerd/triggerd/internal/base/task"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -206,7 +207,7 @@ func (s *Server) workerFamilies() []family {
 // endings adds the values of triggerd_effects_total, which three parts of the engine count.
 func (s *Server) endings(add func(float64, ...string)) {
 	worker, tail, runs := s.engine.Worker.Ended(), s.engine.Tail.Ended(), s.engine.Runs.Ended()
-	for _, e := range engine.Endings() {
+	for _, e := range rows.Endings() {
 		add(float64(worker[e]+tail[e]+runs[e]), string(e.Kind), string(e.State), e.Outcome)
 	}
 }

@@ -17,8 +17,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 //go:generate go test -run TestStatesDoc . -update-docs
@@ -67,7 +67,7 @@ func automatic(t *testing.T) []transition {
 
 	var cancels, settles, lateSettles []trigger.Step
 	for _, state := range trigger.States() {
-		if row := (&trigger.Effect{State: state}); engine.Cancellable(row) || state == trigger.StateClaimed {
+		if row := (&trigger.Effect{State: state}); rows.Cancellable(row) || state == trigger.StateClaimed {
 			cancels = append(cancels, row.CancelStep(trigger.Departure{}, at))
 		}
 		settle := trigger.Settle{Fence: trigger.Fence{TenantID: "t", EffectID: "e", ClaimID: "c"}, To: state}

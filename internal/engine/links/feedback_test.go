@@ -14,7 +14,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 const (
@@ -49,7 +48,7 @@ func feedbackKinds(t *testing.T, store trigger.Store) (kinds []tracker.Kind) {
 
 func trackFeedback(t *testing.T, r *enginetest.Replica, pr *tracker.PullRequest, author tracker.Trust) error {
 	t.Helper()
-	_, err := engine.Links{Store: r.Store, Board: r.Board}.TrackFeedback(t.Context(), enginetest.Tenant, pr, author)
+	_, err := links.Links{Store: r.Store, Board: r.Board}.TrackFeedback(t.Context(), enginetest.Tenant, pr, author)
 	return err
 }
 
@@ -101,7 +100,7 @@ func TestARunsReportFiresWhatCameBeforeTheLink(t *testing.T) {
 	require.NoError(t, trackFeedback(t, r, troubled(), tracker.Outsider)) // the runner's account may lack access
 	require.Empty(t, feedbackKinds(t, r.Store))
 
-	l := engine.Links{Store: r.Store, Board: r.Board}
+	l := links.Links{Store: r.Store, Board: r.Board}
 	require.NoError(t, links.LinkReported(t.Context(), l, &trigger.Effect{TenantID: enginetest.Tenant, CardID: pullCard, BotID: "agent"}, pullURL))
 	require.Equal(t, allFeedback, feedbackKinds(t, r.Store))
 }

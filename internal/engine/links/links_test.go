@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
@@ -52,7 +53,7 @@ func monitoring(t *testing.T, store trigger.Store, states ...string) *enginetest
 // columnsByTitle returns the column of each card that has the link of monitoring.
 func columnsByTitle(t *testing.T, store trigger.Store) map[string]string {
 	t.Helper()
-	cards, err := engine.Links{Store: store}.Cards(t.Context(), enginetest.Tenant, "check:web")
+	cards, err := links.Links{Store: store}.Cards(t.Context(), enginetest.Tenant, "check:web")
 	require.NoError(t, err)
 	columns := make(map[string]string)
 	for _, card := range cards {

@@ -101,3 +101,10 @@ func Write(ctx context.Context, outbox trigger.EffectOutbox, outward trigger.Out
 	}
 	return Result{Outcome: outcome, Again: again, PostedLaunch: launch}, nil
 }
+
+// Writes reports whether the event gets a row of the hook, which is one of the tenant's hooks. That row writes
+// the change to the card's tracker.
+func Writes(hooks []trigger.Hook, hook *trigger.Hook, e *trigger.Event) bool {
+	by := HookFor(hooks, e)
+	return by != nil && by.ID == hook.ID && WritesChange(hook, e)
+}

@@ -33,6 +33,15 @@ func NewReader(store trigger.Tables, tenantID string) *Reader {
 // UseBoard saves the read of a board that the request has read already.
 func (r *Reader) UseBoard(board *tracker.Board) { r.planner.Boards[board.ID] = board }
 
+// LabelsAsMove returns the edit with a move in place of the labels that stand for columns on the card's tracker.
+func LabelsAsMove(ctx context.Context, tables trigger.Tables, card *tracker.Card, edit tracker.Edit) (tracker.Edit, error) {
+	planner, err := NewReader(tables, card.TenantID).PlannerFor(ctx, card, edit)
+	if err != nil {
+		return edit, err
+	}
+	return planner.LabelsAsMove(card, edit)
+}
+
 // ReadPlanner returns a planner for all cards of a board, or for "" of any board. boards has the tenant's, by id.
 func ReadPlanner(ctx context.Context, store trigger.Tables, tenantID, boardID string, boards map[string]*tracker.Board) (*editplan.Planner, error) {
 	r := NewReader(store, tenantID)

@@ -7,12 +7,12 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 const (
@@ -251,12 +251,12 @@ func (u *Undo) afterEnd(ctx context.Context, row *trigger.Effect) error {
 			return err
 		}
 	}
-	if _, err := engine.WakeNext(ctx, u.Store, u.Store, u.Store, *row); err != nil || row.ProgressID() == "" {
+	if _, _, err := rows.AdvanceLines(ctx, u.Store, u.Store, u.Store, []trigger.Effect{*row}); err != nil || row.ProgressID() == "" {
 		return err
 	}
 	whole, err := u.Store.EffectGet(ctx, row.TenantID, row.ID) // a new progress row copies the event
 	if err == nil {
-		_, err = engine.WakeProgress(ctx, u.Store, u.Store, u.Store, whole)
+		_, err = rows.WakeProgress(ctx, u.Store, u.Store, u.Store, whole)
 	}
 	return err
 }

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/model/bulkwork"
 	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -150,7 +150,7 @@ func mayFire(m *match.Matcher, e *trigger.Event) bool {
 func (h *Handover) heldRow(m *match.Matcher, e *trigger.Event) trigger.Effect {
 	paused := *m.Subscription()
 	paused.Paused = true
-	row := engine.NewRow(&paused, m.Seen(match.NewFacts(e)).Event(), h.store)
+	row := rows.New(&paused, m.Seen(match.NewFacts(e)).Event(), h.store)
 	row.Preceded = row.Job() == trigger.JobDo // the other rows of the event are unknown here
 	if row.Job().ForBot() {
 		row.Repository = m.Repository(e, nil)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	enginerows "github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -179,7 +180,7 @@ func (h *Handover) update(ctx context.Context, rows []trigger.Effect, step trigg
 		if err != nil {
 			return err
 		}
-		if _, err := engine.WakeProgress(ctx, h.store, h.store, h.store, whole); err != nil {
+		if _, err := enginerows.WakeProgress(ctx, h.store, h.store, h.store, whole); err != nil {
 			return err
 		}
 	}

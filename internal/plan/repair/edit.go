@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/model/waitcause"
 	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/store/rowscan"
@@ -260,7 +261,7 @@ func Redirect(ctx context.Context, store trigger.Store, s *trigger.Subscription)
 // redirectAll needs one command for all rows that change alike. A worker decides about a row that has changed since.
 func redirectAll(ctx context.Context, store trigger.Store, s *trigger.Subscription, page []trigger.Effect) error {
 	now := store.Now()
-	marks := engine.LaneMarks{}
+	marks := rows.LaneMarks{}
 	for len(page) > 0 {
 		step := page[0].RedirectStep(s, now)
 		var alike, others []trigger.Effect

@@ -11,12 +11,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // limit keeps the launches of the trigger ship from their bot.
@@ -240,10 +240,10 @@ func TestW6_EndedStaysEndedOnMongoDB(t *testing.T) {
 func (s *scene) matchLate(stale *trigger.Subscription) {
 	events, err := s.Store.EventList(s.t.Context(), tenant, 0, 1000)
 	require.NoError(s.t, err)
-	row := engine.NewRow(stale, &events[len(events)-1], s.Store)
+	row := rows.New(stale, &events[len(events)-1], s.Store)
 	_, err = s.Store.EffectMaterialize(s.t.Context(), tenant, []trigger.Effect{row})
 	require.NoError(s.t, err)
-	require.NoError(s.t, s.Store.LaneMarkMany(s.t.Context(), engine.LaneMarks{}.Add(&row).List()))
+	require.NoError(s.t, s.Store.LaneMarkMany(s.t.Context(), rows.LaneMarks{}.Add(&row).List()))
 }
 
 func TestW6_ALimitDoesNotHideASwitchedTrigger(t *testing.T) {

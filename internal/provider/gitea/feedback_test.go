@@ -17,6 +17,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
@@ -202,7 +203,7 @@ func (f *following) card(t *testing.T) *tracker.Card {
 // pulls returns what a launch of the card would get.
 func (f *following) pulls(t *testing.T) []tracker.PullRequest {
 	t.Helper()
-	pulls, err := engine.Links{Store: f.store}.Pulls(t.Context(), f.card(t))
+	pulls, err := links.Links{Store: f.store}.Pulls(t.Context(), f.card(t))
 	require.NoError(t, err)
 	return pulls
 }
@@ -316,7 +317,7 @@ func testStrangersPull(t *testing.T, f *following) {
 	require.Len(t, f.card(t).Links, 1)
 	require.Zero(t, f.card(t).OpenPulls())
 	require.Empty(t, f.pulls(t))
-	watched, err := engine.Links{Store: f.store, Hook: f.hook}.OpenPulls(t.Context())
+	watched, err := links.Links{Store: f.store, Hook: f.hook}.OpenPulls(t.Context())
 	require.NoError(t, err)
 	require.Empty(t, watched)
 	pull.Edit(t, outsider, object{"state": "closed"})

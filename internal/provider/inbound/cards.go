@@ -8,6 +8,8 @@ import (
 	"math"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/outsiders"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -33,7 +35,7 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 		// The bot may have made this change because of a launch. Then the change has
 		// the launch's cause, so that loops are recognized.
 		var err error
-		if m.Cause, err = engine.InheritedCause(ctx, c.Store, tenantID, m.BoardID, cardID, c.Store.Now()); err != nil {
+		if m.Cause, err = rows.InheritedCause(ctx, c.Store, tenantID, m.BoardID, cardID, c.Store.Now()); err != nil {
 			return tracker.Changed{}, fmt.Errorf("look up the cause: %w", err)
 		}
 	}
@@ -89,7 +91,7 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 	}
 	if card := changed.Card; changed.Written && card.AuthorEdit.Rev == card.Rev && card.TextAuthor().Presumed == tracker.Outsider {
 		// After an error, the launches are held at their next attempt instead.
-		_ = engine.Rescreen(ctx, c.Store, card)
+		_ = outsiders.Rescreen(ctx, c.Store, card)
 	}
 	return changed, err
 }

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // Comment is a comment that a tracker reports.
@@ -116,7 +116,7 @@ func (comment Comment) AddTo(ctx context.Context, c *Cards, card *tracker.Card) 
 	comment.Quiet = comment.Quiet || comment.Edited
 	if comment.Actor.Kind == tracker.ActorBot && !comment.Quiet {
 		var err error
-		if comment.Cause, err = engine.InheritedCause(ctx, c.Store, card.TenantID, card.BoardID, card.ID, c.Store.Now()); err != nil {
+		if comment.Cause, err = rows.InheritedCause(ctx, c.Store, card.TenantID, card.BoardID, card.ID, c.Store.Now()); err != nil {
 			return tracker.Changed{}, fmt.Errorf("look up the cause: %w", err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	enginelinks "github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/text/duration"
@@ -16,7 +17,6 @@ import (
 	"github.com/triggerd/triggerd/internal/text/visible"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // PullSource says where a report with a Feedback comes from.
@@ -63,7 +63,7 @@ func (c *Cards) TrackFeedback(ctx context.Context, from PullSource, pr *tracker.
 	if err != nil {
 		return nil, err
 	}
-	links := engine.Links{Store: c.Store, Board: c.Board, Hook: hook}
+	links := enginelinks.Links{Store: c.Store, Board: c.Board, Hook: hook}
 	if author == tracker.Outsider && !hook.HasToken() { // only some webhooks show the author's access
 		known, err := links.Feedback(ctx, hook.TenantID, pr.URL)
 		if err != nil {
@@ -88,7 +88,7 @@ const readingsMax = 5
 // concurrent poll or look-up has stored different feedback.
 func RereadOnOverlap(read func() error) (err error) {
 	for range readingsMax {
-		if err = read(); !errors.Is(err, engine.ErrOverlap) {
+		if err = read(); !errors.Is(err, enginelinks.ErrOverlap) {
 			break
 		}
 	}

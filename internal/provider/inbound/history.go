@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // A report's events follow the order of the item's history (T12, comments in order). The changes of the fields are
@@ -140,7 +140,7 @@ func (a *applier) writeEntry(ctx context.Context, cardID string, moment mirror.M
 		}
 		event.FollowsMinor = !event.OccurredAt.IsZero() && event.OccurredAt.Before(a.oldUntil)
 		if event.Actor.Kind == tracker.ActorBot { // the change may have followed from a launch
-			event.Cause, err = engine.InheritedCause(ctx, a.Store, card.TenantID, card.BoardID, card.ID, now)
+			event.Cause, err = rows.InheritedCause(ctx, a.Store, card.TenantID, card.BoardID, card.ID, now)
 		}
 		if err == nil && !moment.At.IsZero() {
 			err = a.rewind(ctx, card, event, moment)

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/actions"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // mergeNew is mirror.Merge for an issue without a card. If an action has opened the issue, the card gets the
@@ -28,7 +28,7 @@ func (c *Cards) mergeNew(ctx context.Context, tenantID, cardID string, m mirror.
 		return nil, nil, err
 	}
 	if card, event, err = mirror.Merge(m, d.OpenedAs(m, row.Posted.Issue))(nil, now); err == nil {
-		engine.AttributeNewIssue(event, row, cardID)
+		actions.AttributeNewIssue(event, row, cardID)
 	}
 	return card, event, err
 }

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // Open pull requests change without notice: no webhook reports a moved base, and no list of changes a finished
@@ -102,7 +102,7 @@ func (w *Watcher) list(ctx context.Context) error {
 	if w.Pace.ListEvery > 0 && w.Began.Sub(w.listedAt) < w.Pace.ListEvery {
 		return nil
 	}
-	urls, err := engine.Links{Store: w.Store, Hook: w.Hook}.OpenPulls(ctx)
+	urls, err := links.Links{Store: w.Store, Hook: w.Hook}.OpenPulls(ctx)
 	if err != nil {
 		return err
 	}

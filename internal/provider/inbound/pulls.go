@@ -7,16 +7,16 @@ import (
 	"slices"
 	"time"
 
+	enginelinks "github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/store/history"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-func (a *applier) links() engine.Links {
-	return engine.Links{Store: a.Store, Board: a.Board, Hook: a.Hook}
+func (a *applier) links() enginelinks.Links {
+	return enginelinks.Links{Store: a.Store, Board: a.Board, Hook: a.Hook}
 }
 
 // applyOwnAndLinked applies a pull request to its own card, and then to the linked ones. Neither holds up the other.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"strconv"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // EventFeedback is the event of a row that reads a pull request.
@@ -16,7 +16,7 @@ const EventFeedback = "pull_request_feedback"
 // changes on the forge then, so neither a webhook nor a poll would. Each reading stores the same row.
 func (c *Cards) scheduleRecheck(ctx context.Context, from PullSource, url string) error {
 	hook := from.Hook
-	stored, err := engine.Links{Store: c.Store}.Feedback(ctx, hook.TenantID, url)
+	stored, err := links.Links{Store: c.Store}.Feedback(ctx, hook.TenantID, url)
 	if err != nil || stored == nil {
 		return err
 	}

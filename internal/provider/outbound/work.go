@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // namesMax limits the names of checks or people in a sentence.
@@ -32,7 +32,7 @@ func (c *command) sayState(ctx context.Context, triggers []trigger.Subscription)
 	if err != nil {
 		return nil, err
 	}
-	pulls, err := engine.Links{Store: c.Store}.Pulls(ctx, c.card)
+	pulls, err := links.Links{Store: c.Store}.Pulls(ctx, c.card)
 	if err != nil {
 		return nil, err
 	}

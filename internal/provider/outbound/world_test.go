@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/providertest"
@@ -21,7 +22,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 const (
@@ -164,7 +164,7 @@ func (w *world) age(launch *trigger.Effect) {
 		})
 	}
 	w.await(func() bool {
-		woke, _ := engine.WakeProgress(ctx, w.Mem, w.Mem, w.Mem, launch)
+		woke, _ := rows.WakeProgress(ctx, w.Mem, w.Mem, w.Mem, launch)
 		return woke
 	})
 }

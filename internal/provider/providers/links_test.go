@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -62,7 +63,7 @@ func (s *sharing) report(t *testing.T, hook string, state tracker.PullState, clo
 	if closes {
 		pr.Closes = []string{cardOf(hook)}
 	}
-	_, err := engine.Links{Store: s.Mem, Board: s.board, Hook: s.hooks[hook]}.TrackPull(t.Context(), "acme", pr)
+	_, err := links.Links{Store: s.Mem, Board: s.board, Hook: s.hooks[hook]}.TrackPull(t.Context(), "acme", pr)
 	require.NoError(t, err)
 }
 

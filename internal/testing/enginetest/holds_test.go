@@ -8,11 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/waiting"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // flakyBot fails while it is down, and counts its launches.
@@ -245,7 +245,7 @@ func TestW9_AReleaseDoesNotHoldUpTheLaneSweep(t *testing.T) {
 		r.CreateCard(t, Tenant, "c1", "bug")
 		r.Tail.Lanes, r.Tail.Worker = noMarks{r.Store}, nil
 		r.Drain(t, Tenant)
-		Pass(2 * engine.LaneSweepDefault)
+		Pass(2 * waiting.SweepEvery)
 		require.Len(t, bot.launched, 1)
 	})
 }

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	enginerows "github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func TestLoops_ConsumeCarriesItsCause(t *testing.T) {
@@ -71,7 +71,7 @@ func (b *Bundle) settleAll(t *testing.T) {
 // inherited is the cause that a bot's change of the card would get now.
 func (b *Bundle) inherited(t *testing.T, card string) tracker.Cause {
 	t.Helper()
-	cause, err := engine.InheritedCause(t.Context(), b.Faults, Tenant, "b1", card, b.Now())
+	cause, err := enginerows.InheritedCause(t.Context(), b.Faults, Tenant, "b1", card, b.Now())
 	require.NoError(t, err)
 	return cause
 }
@@ -212,13 +212,13 @@ func TestLoops_BotsAnswerInheritsItsCause(t *testing.T) {
 	require.Equal(t, "n c1 bot_gone", b.Outcomes(t)[7])
 	require.Equal(t, Chain("a", "c1", "b", "c1"), b.inherited(t, "c1"))
 	// What a bot does of itself much later is no answer.
-	b.Pass(engine.CauseKept - time.Minute)
+	b.Pass(enginerows.CauseKept - time.Minute)
 	require.NotEmpty(t, b.inherited(t, "c1"))
 	b.Pass(2 * time.Minute)
 	require.Empty(t, b.inherited(t, "c1"))
 	// Not being able to tell is no permission.
 	b.SetCut(FailOnce(t, "EffectList launches:before"))
-	_, err := engine.InheritedCause(t.Context(), b.Faults, Tenant, "b1", "c1", b.Now())
+	_, err := enginerows.InheritedCause(t.Context(), b.Faults, Tenant, "b1", "c1", b.Now())
 	require.ErrorIs(t, err, ErrCut)
 }
 
@@ -234,7 +234,7 @@ func TestLoops_AnswerWithinTheLaunch(t *testing.T) {
 	var within tracker.Cause
 	b.Work(t, 1, Launching(func(trigger.LaunchRequest) error {
 		var err error
-		within, err = engine.InheritedCause(t.Context(), b.Faults, Tenant, "b1", "c1", b.Now())
+		within, err = enginerows.InheritedCause(t.Context(), b.Faults, Tenant, "b1", "c1", b.Now())
 		return errors.Join(err, &trigger.LaunchError{Permanent: true, Message: "status 400"})
 	}))
 	require.Equal(t, Chain("a", "c1"), within)
@@ -325,7 +325,7 @@ func TestLoops_ALaunchBehindOtherRows(t *testing.T) {
 			case 0:
 				r.Kind = trigger.KindProjection
 			case 1:
-				r.ClaimedAt = now.Add(-engine.CauseKept - time.Millisecond)
+				r.ClaimedAt = now.Add(-enginerows.CauseKept - time.Millisecond)
 			case 2:
 				r.State, r.ClaimedAt = trigger.StatePending, time.Time{}
 			case 3:
@@ -352,13 +352,13 @@ func TestLoops_DepthEight(t *testing.T) {
 	var want []string
 	for i := range 10 {
 		outcome := "launched"
-		if i >= engine.ChainDepthMax {
+		if i >= enginerows.ChainDepthMax {
 			outcome = "loop_cut"
 		}
 		want = append(want, fmt.Sprintf("s%d c1 %s", i, outcome))
 	}
 	require.Equal(t, want, b.Outcomes(t))
-	require.Equal(t, engine.ChainDepthMax, b.inherited(t, "c1").Steps())
+	require.Equal(t, enginerows.ChainDepthMax, b.inherited(t, "c1").Steps())
 }
 
 // Two projections are changed so that they disagree: a card is not sent round
@@ -386,7 +386,7 @@ func TestLoops_EchoOfAProjectionIsCut(t *testing.T) {
 
 	// Nor does a long chain of others' go on.
 	var cause tracker.Cause
-	for i := range engine.ChainDepthMax {
+	for i := range enginerows.ChainDepthMax {
 		cause = cause.Then(fmt.Sprint("sub", i), "s")
 	}
 	b.Change(t, "s", func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/outsiders"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -96,7 +96,7 @@ func TestW15_TheNotificationOfAHoldIsSent(t *testing.T) {
 		r.StartCore(t)
 		r.Change(t, Tenant, "c1", openedBy(tracker.Account{}))
 		Pass(time.Second)
-		require.NoError(t, engine.Rescreen(t.Context(), r.Store, r.Change(t, Tenant, "c1", authorEdits).Card))
+		require.NoError(t, outsiders.Rescreen(t.Context(), r.Store, r.Change(t, Tenant, "c1", authorEdits).Card))
 		require.Equal(t, trigger.ReasonOutsiderEdit, r.settled(t).Reason)
 		require.NoError(t, r.Announcer.Announce(t.Context(), r.Store.Now()))
 		Pass(time.Second)

@@ -11,10 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 var simRevise = trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: roundKinds}, Rounds: 1}
@@ -54,7 +54,7 @@ func (s *simulation) pullChanges(r *rand.Rand) string {
 	ctx := context.WithValue(p.ctx, personKey{}, fmt.Sprint("poll ", s.people))
 	s.acting.Go(func() {
 		if _, err := p.Board.Change(ctx, Tenant, simPullCard, linkPull); err == nil {
-			_, _ = engine.Links{Store: simLinked{p.view}, Board: p.Board}.TrackFeedback(ctx, Tenant, pr, tracker.Trusted)
+			_, _ = links.Links{Store: simLinked{p.view}, Board: p.Board}.TrackFeedback(ctx, Tenant, pr, tracker.Trusted)
 		}
 	})
 	synctest.Wait()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	enginerows "github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
@@ -312,7 +313,7 @@ func TestW18_Order(t *testing.T) {
 		require.NoError(t, err)
 		s, err := w.Store.Subscriptions().Get(t.Context(), Tenant, "s")
 		require.NoError(t, err)
-		_, err = w.Store.EffectMaterialize(t.Context(), Tenant, []trigger.Effect{engine.NewRow(s, &events[0], w.Store)})
+		_, err = w.Store.EffectMaterialize(t.Context(), Tenant, []trigger.Effect{enginerows.New(s, &events[0], w.Store)})
 		require.NoError(t, err)
 		require.NoError(t, w.Lanes.Sweep(t.Context()))
 		require.NoError(t, w.Worker.Start(t.Context()))

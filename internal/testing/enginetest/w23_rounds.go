@@ -12,6 +12,8 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -62,7 +64,7 @@ func (s *pullStory) poll() {
 	pr.Feedback = &feedback
 	pr.UpdatedAt = s.Now()
 	feedback.AskedAt = s.Now()
-	_, err := engine.Links{Store: s.Real, Board: s.Board}.TrackFeedback(s.t.Context(), Tenant, &pr, tracker.Trusted)
+	_, err := links.Links{Store: s.Real, Board: s.Board}.TrackFeedback(s.t.Context(), Tenant, &pr, tracker.Trusted)
 	require.NoError(s.t, err)
 	s.Relayed(s.t, pullCard)
 	s.Drain(s.t)
@@ -247,14 +249,14 @@ func (b *Bundle) TestW23_TheRoundAfterTheLastIsHeldUntilAPersonActs(t *testing.T
 
 func (b *Bundle) TestW23_RoundsAreNoLoop(t *testing.T) {
 	s := b.pullStory(t, 20)
-	s.failingRounds(engine.ChainDepthMax + 2)
-	b.Edit(t, "revise", func(s *trigger.Subscription) { s.MaxPerCard = new(engine.ChainDepthMax + 2) })
+	s.failingRounds(rows.ChainDepthMax + 2)
+	b.Edit(t, "revise", func(s *trigger.Subscription) { s.MaxPerCard = new(rows.ChainDepthMax + 2) })
 	s.conflicts()
 	s.attempt()
 	b.Edit(t, "revise", func(s *trigger.Subscription) { s.Rounds = 0 })
 	s.push()
 	s.checksFail()
-	require.Equal(t, []string{"succeeded", "card_limit", "loop_cut"}, s.states()[engine.ChainDepthMax+1:])
+	require.Equal(t, []string{"succeeded", "card_limit", "loop_cut"}, s.states()[rows.ChainDepthMax+1:])
 }
 
 func (b *Bundle) TestW23_EventsThatPileUpGiveOneRound(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -48,7 +49,7 @@ func (c *crew) track(day int, state tracker.PullState, reviews ...tracker.Review
 	if state == tracker.PullMerged {
 		pr.MergedAt = c.Now()
 	}
-	_, err := engine.Links{Store: c.Real, Board: c.Board}.TrackFeedback(c.t.Context(), Tenant, pr, tracker.Trusted)
+	_, err := links.Links{Store: c.Real, Board: c.Board}.TrackFeedback(c.t.Context(), Tenant, pr, tracker.Trusted)
 	require.NoError(c.t, err)
 	c.Relayed(c.t, cardOfDay(day))
 	c.Drain(c.t)

@@ -10,13 +10,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // threadCases has the authors of a thread's comments, and which of those a run gets. P is a trusted person, O an
@@ -132,7 +132,7 @@ func (w *world) requireThread(pull threadPull, authors, want string) {
 		w.settle() // a look-up that finds an earlier one waits for a second
 	}
 	require.Eventually(t, func() bool {
-		known, _ := engine.Links{Store: w.Mem}.Feedback(t.Context(), tenantID, pull.url)
+		known, _ := links.Links{Store: w.Mem}.Feedback(t.Context(), tenantID, pull.url)
 		if known == nil {
 			return false
 		}

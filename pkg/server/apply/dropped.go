@@ -7,13 +7,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/waiting"
 	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/internal/model/pausedby"
 	"github.com/triggerd/triggerd/internal/plan/handover"
 	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // endPolicy plans the writes that follow those of the listed triggers (A6, policies). A dropped trigger keeps its
@@ -187,7 +187,7 @@ func (t *tenantPlan) deleteDropped(ctx context.Context, was *trigger.Subscriptio
 		return tracker.ErrConflict
 	}
 	// The scheduler ends the timers only of a trigger that exists.
-	if err := engine.LookAtWaiting(ctx, t.Store, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, s); err != nil {
+	if err := waiting.Recheck(ctx, t.Store, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, s); err != nil {
 		return err
 	}
 	return t.Store.Subscriptions().Delete(ctx, s.TenantID, s.ID, s.Revision)

@@ -5,9 +5,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/projections"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func TestProjectionCares(t *testing.T) {
@@ -42,7 +42,7 @@ func TestProjectionCares(t *testing.T) {
 		"before it was enabled":   {with(func(q *trigger.Projection) { q.ActiveFromSeq = 7 }), event(tracker.KindCreated, nil, snap("open")), false},
 		"disabled":                {with(func(q *trigger.Projection) { q.Disabled = true }), event(tracker.KindCreated, nil, snap("open")), false},
 	} {
-		require.Equal(t, c.want, engine.Projects(&c.p, c.e), name)
+		require.Equal(t, c.want, projections.Projects(&c.p, c.e), name)
 	}
 }
 

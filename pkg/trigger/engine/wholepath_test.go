@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/waiting"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -317,7 +318,7 @@ func TestW4_TheSweepMarksTheLaneOfAPreclaimedRow(t *testing.T) {
 		touchAll(t, p.Board, 1, 0)
 		touchAll(t, p.Board, 1, 0)
 		leaseEnd := p.store.Now().Add(engine.LeaseDefault)
-		time.Sleep(2 * engine.LaneSweepDefault)
+		time.Sleep(2 * waiting.SweepEvery)
 		lanes, err := p.store.LanesDue(t.Context(), leaseEnd, 10)
 		require.NoError(t, err)
 		require.Len(t, lanes, 1)

@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	enginerows "github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -417,7 +418,7 @@ func TestLoops_ChainIsCutVisibly(t *testing.T) {
 	require.NoError(t, store.Subscriptions().Save(ctx, sub))
 	tail := &engine.Tail{Cards: store, Log: store, Heads: store, Config: store, Outbox: store, Lanes: store, Clock: store, Epochs: store}
 	var deep tracker.Cause
-	for range engine.ChainDepthMax {
+	for range enginerows.ChainDepthMax {
 		deep = deep.Then("other", "c")
 	}
 	for i, cause := range []tracker.Cause{{}, tracker.Cause{}.Then("s1", "c1"), tracker.Cause{}.Then("s1", "c2"), deep} {

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // bulkRateDefault is the default of DeadLetters.BulkRate.
@@ -327,7 +327,7 @@ func (dl *DeadLetters) bulkPace(ctx context.Context, b *trigger.Bulk, i int, fir
 // bulkPage decides about the next items, one per tick. The counts are valid also if it
 // returns an error.
 func (dl *DeadLetters) bulkPage(ctx context.Context, b *trigger.Bulk, items []trigger.BulkItem, tick <-chan time.Time) (p paged, err error) {
-	marks := engine.LaneMarks{}
+	marks := rows.LaneMarks{}
 	defer func() { dl.releaser().Mark(ctx, marks.List()) }()
 	for i := b.Next; i < min(b.Next+bulkPage, len(items)); i++ {
 		select {

@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/plan/repair"
 	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -105,7 +106,7 @@ func (dl *DeadLetters) Decide(ctx context.Context, d trigger.Decision) (*trigger
 	if err != nil {
 		return nil, err
 	}
-	dl.releaser().Mark(ctx, engine.LaneMarks{}.Add(row).List())
+	dl.releaser().Mark(ctx, rows.LaneMarks{}.Add(row).List())
 	if d.ByMember && d.Action == trigger.ActionRerun {
 		dl.meterReruns(ctx, d.TenantID, 1)
 	}
@@ -139,20 +140,20 @@ func (dl *DeadLetters) decide(ctx context.Context, d trigger.Decision) (*trigger
 			dl.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("dead letters: a worker may still consume the label of a discarded effect")
 		}
 	}
-	switch woke, err := engine.WakeProgress(ctx, dl.Outbox, dl.Lanes, dl.Clock, row); {
+	switch woke, err := rows.WakeProgress(ctx, dl.Outbox, dl.Lanes, dl.Clock, row); {
 	case err != nil:
 		dl.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("dead letters: the progress of a launch is posted later")
 	case woke && dl.Wake != nil:
 		dl.Wake()
 	}
-	switch woke, err := engine.WakeNext(ctx, dl.Outbox, dl.Lanes, dl.Clock, *row); {
+	switch _, woke, err := rows.AdvanceLines(ctx, dl.Outbox, dl.Lanes, dl.Clock, []trigger.Effect{*row}); {
 	case err != nil:
 		dl.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("dead letters: the next launch in order is released later")
 	case woke && dl.Wake != nil:
 		dl.Wake()
 	}
 	if !row.State.Live() {
-		if _, err := engine.WakeOutranked(ctx, dl.Outbox, dl.Lanes, dl.Store.Subscriptions(), dl.Clock, row); err != nil {
+		if _, err := rows.WakeOutranked(ctx, dl.Outbox, dl.Lanes, dl.Store.Subscriptions(), dl.Clock, row); err != nil {
 			dl.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("dead letters: effects that waited for this one continue later")
 		}
 	}

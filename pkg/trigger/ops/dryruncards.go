@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -126,7 +127,7 @@ func (sim simulator) isRun(e *trigger.Event) bool {
 		return false
 	}
 	fires, err := recovered(func() (bool, error) { return sim.m.Fires(match.NewFacts(e)) })
-	return fires && err == nil && !engine.ChainEnds(s.CauseFor(e), s.ID, e.CardID)
+	return fires && err == nil && !rows.ChainEnds(s.CauseFor(e), s.ID, e.CardID)
 }
 
 // approach keeps the event's verdict if its card came nearer than with later events.
@@ -170,7 +171,7 @@ func verdictOn(sim simulator, e *trigger.Event) DryRunVerdict {
 		v.Title = e.After.Title
 	}
 	if v.Fires {
-		v.LoopCut = engine.ChainEnds(sim.m.Subscription().CauseFor(e), sim.m.Subscription().ID, e.CardID)
+		v.LoopCut = rows.ChainEnds(sim.m.Subscription().CauseFor(e), sim.m.Subscription().ID, e.CardID)
 	}
 	if outsiders := sim.m.OutsidersFor(e, sim.bot); v.Fires && !e.Account.IsZero() && outsiders != trigger.OutsidersAllow {
 		result := "the launch would be held"

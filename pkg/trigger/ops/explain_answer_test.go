@@ -10,11 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/engine/maintenance"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -250,7 +250,7 @@ func TestExplain_Loop(t *testing.T) {
 	b.Bot(t, "bot1")
 	b.Subscribe(t, "s1", "bug")
 	long := tracker.Cause{}
-	for range engine.ChainDepthMax {
+	for range rows.ChainDepthMax {
 		long = long.Then("s0", "c0")
 	}
 	for card, c := range map[string]struct {

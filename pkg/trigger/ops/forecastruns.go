@@ -4,13 +4,13 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/model/ruletype"
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/store/member"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // forecastMonth is the period for which a forecast counts runs.
@@ -66,7 +66,7 @@ func (c *runCount) addCard(ctx context.Context, f *plan.Firing, played bool) {
 
 // sweptRuns returns how often the month's sweeps fire for a card that matches at the first of them.
 func (c *runCount) sweptRuns(ctx context.Context, f *plan.Firing) int {
-	if len(c.times) == 0 || engine.ChainEnds(c.sub.CauseFor(&f.Event), c.sub.ID, f.Card.ID) {
+	if len(c.times) == 0 || rows.ChainEnds(c.sub.CauseFor(&f.Event), c.sub.ID, f.Card.ID) {
 		return 0
 	}
 	first := 1

@@ -6,9 +6,10 @@ import (
 	"slices"
 	"time"
 
+	engineprojections "github.com/triggerd/triggerd/internal/engine/projections"
+	"github.com/triggerd/triggerd/internal/engine/writeback"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -84,7 +85,7 @@ func (l *fsckLook) firings(ctx context.Context, head *trigger.Head, subs []trigg
 		p := &projections[i]
 		out = append(out, &firing{
 			name: p.Name(), revision: -1, known: p.UpdatedAt.Add(trigger.StoreTimeoutDefault),
-			fires:  func(e *trigger.Event, _ *match.Facts) bool { return engine.Projects(p, e) },
+			fires:  func(e *trigger.Event, _ *match.Facts) bool { return engineprojections.Projects(p, e) },
 			effect: func(eventID string) string { return trigger.ProjectionEffectID(eventID, p.ID) },
 		})
 	}
@@ -96,7 +97,7 @@ func (l *fsckLook) firings(ctx context.Context, head *trigger.Head, subs []trigg
 		h := &hooks[i]
 		out = append(out, &firing{
 			name: "the hook " + h.Name(), revision: -1, known: h.UpdatedAt.Add(trigger.StoreTimeoutDefault),
-			fires:  func(e *trigger.Event, _ *match.Facts) bool { return engine.WritesBack(hooks, h, e) },
+			fires:  func(e *trigger.Event, _ *match.Facts) bool { return writeback.Writes(hooks, h, e) },
 			effect: func(eventID string) string { return trigger.HookEffectID(eventID, h.ID, "") },
 			hook:   true,
 		})

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // Limits of the reads for an Inbox, besides countRows. Every page of the web UI reads one.
@@ -281,7 +281,7 @@ func (r *inboxReader) addReviews(ctx context.Context) error {
 func (r *inboxReader) statusOf(ctx context.Context, link *tracker.Link) (status PullStatus, err error) {
 	if r.texts {
 		var pr *tracker.PullRequest
-		if pr, err = (engine.Links{Store: r.store}).Feedback(ctx, r.tenantID, link.Value); pr != nil {
+		if pr, err = (links.Links{Store: r.store}).Feedback(ctx, r.tenantID, link.Value); pr != nil {
 			status = pullStatus(pr)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	enginerows "github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/model/waitcause"
 	"github.com/triggerd/triggerd/internal/rule/editplan"
 	"github.com/triggerd/triggerd/internal/rule/wording"
@@ -194,7 +195,7 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 		if fires {
 			seen = m.Seen(facts).Event()
 		}
-		row := engine.NewRow(s, seen, f.store)
+		row := enginerows.New(s, seen, f.store)
 		row.ForMember = isMemberView(f.store)
 		r := &fired{row: &row, compiled: m, unevaluated: err != nil, Foreseen: newForeseen(s)}
 		if err != nil && (row.State == trigger.StatePending || row.State == trigger.StateWaiting) {
@@ -209,7 +210,7 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 	}
 	rows = f.meter(p, rows, f.store.Now())
 	slices.SortFunc(rows, func(a, b *fired) int {
-		if engine.RanksBefore(a.row, b.row) {
+		if enginerows.RanksBefore(a.row, b.row) {
 			return -1
 		}
 		return 1
@@ -364,8 +365,8 @@ func (f *forecast) endings(e *tracker.BoardEvent) (out []Ending) {
 			if row.SubscriptionID != m.sub.ID || m.sub.LeavePolicy() == trigger.LeaveKeep || row.State.Parked() {
 				continue
 			}
-			if left := engine.Departure(m.Matcher, row, []*tracker.BoardEvent{e}, boards); left != nil && (left.Stops || engine.Cancellable(row)) {
-				out = append(out, Ending{Effect: row.ID, Subscription: m.sub.Name(), Title: m.sub.Title, Bot: tracker.NameOf(row.BotID), Stops: !engine.Cancellable(row)})
+			if left := enginerows.Departure(m.Matcher, row, []*tracker.BoardEvent{e}, enginerows.BoardsByID(boards)); left != nil && (left.Stops || enginerows.Cancellable(row)) {
+				out = append(out, Ending{Effect: row.ID, Subscription: m.sub.Name(), Title: m.sub.Title, Bot: tracker.NameOf(row.BotID), Stops: !enginerows.Cancellable(row)})
 			}
 		}
 	}

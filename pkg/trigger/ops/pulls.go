@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // PullStatus summarizes a pull request of a card.
@@ -32,7 +32,7 @@ type PullVerdict struct {
 
 // CardPulls returns the card's pull requests that a run reported or a trusted person opened, oldest first.
 func CardPulls(ctx context.Context, store trigger.Store, card *tracker.Card) ([]PullStatus, error) {
-	pulls, err := engine.Links{Store: store}.Pulls(ctx, card)
+	pulls, err := links.Links{Store: store}.Pulls(ctx, card)
 	if err != nil {
 		return nil, fmt.Errorf("read the pull requests of %s: %w", card.Name(), err)
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/engine/writestate"
 	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -180,7 +181,7 @@ func (f *forecast) addSweep(ctx context.Context, p *Preview, m compiled, e *trig
 	if unchanged, err := writestate.LeavesUnchanged(ctx, f.store, f.planner, m.Matcher, &event, after); unchanged || err != nil {
 		return err
 	}
-	r := &fired{row: new(engine.NewRow(m.sub, &event, f.store)), compiled: m, Foreseen: newForeseen(m.sub)}
+	r := &fired{row: new(rows.New(m.sub, &event, f.store)), compiled: m, Foreseen: newForeseen(m.sub)}
 	if err := f.foreseeActions(ctx, r); err != nil {
 		return err
 	}

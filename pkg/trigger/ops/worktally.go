@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // Limits of ReadWorkStats.
@@ -220,7 +220,7 @@ func (t *tally) addPull(ctx context.Context, key string, card *tracker.Card) err
 		b.followed++
 		return nil
 	}
-	ended, err := engine.Links{Store: t.store}.EndedAt(ctx, t.tenantID, link)
+	ended, err := links.Links{Store: t.store}.EndedAt(ctx, t.tenantID, link)
 	if ended.IsZero() && !opened {
 		b.PullsUnknown++
 		return err

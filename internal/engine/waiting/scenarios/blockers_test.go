@@ -10,11 +10,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/manage/config"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func TestW17_Blockers(t *testing.T) {
@@ -155,7 +155,7 @@ func aLongLineOfBlockersIsNoLoop(t *testing.T) {
 		s.Do = &trigger.CardAction{Move: "done"}
 		s.WaitForBlockers = true
 	})
-	const cards = 2 * engine.ChainDepthMax
+	const cards = 2 * rows.ChainDepthMax
 	w.create("0", "b1", "open")
 	for i := 1; i <= cards; i++ {
 		w.create(strconv.Itoa(i), "b1", "ready", strconv.Itoa(i-1))

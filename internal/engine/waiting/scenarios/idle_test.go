@@ -9,11 +9,12 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	enginelinks "github.com/triggerd/triggerd/internal/engine/links"
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -132,7 +133,7 @@ func TestW17_Idle(t *testing.T) {
 				pr := &tracker.PullRequest{URL: url, State: tracker.PullOpen, ClosesUnknown: true, Feedback: &tracker.PullFeedback{
 					Head: head, Reviews: reviews, OpenedAt: opened, AskedAt: w.Store.Now(),
 				}}
-				links := engine.Links{Store: w.faults, Board: w.Board, Hook: &trigger.Hook{TenantID: enginetest.Tenant}}
+				links := enginelinks.Links{Store: w.faults, Board: w.Board, Hook: &trigger.Hook{TenantID: enginetest.Tenant}}
 				_, err := links.TrackFeedback(t.Context(), enginetest.Tenant, pr, tracker.Outsider)
 				require.NoError(t, err)
 			}
@@ -238,7 +239,7 @@ func TestW17_Idle(t *testing.T) {
 			events, err := w.Store.EventList(t.Context(), enginetest.Tenant, 1, 2)
 			require.NoError(t, err)
 			sub := w.Subscription(t, "s")
-			late := engine.NewRow(sub, new(trigger.RestartEvent(sub, &events[0])), w.Store)
+			late := rows.New(sub, new(trigger.RestartEvent(sub, &events[0])), w.Store)
 			_, err = w.Store.EffectMaterialize(t.Context(), enginetest.Tenant, []trigger.Effect{late})
 			require.NoError(t, err)
 			w.are("a launched", "a no_longer_matches")

@@ -12,13 +12,13 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // reviewing is a polled repository with an issue, and a pull request by mona that closes it.
@@ -82,7 +82,7 @@ func (v *reviewing) news() []string {
 
 func (v *reviewing) feedback() *tracker.PullFeedback {
 	v.t.Helper()
-	known, err := engine.Links{Store: v.store}.Feedback(v.t.Context(), tenant, v.pull.URL())
+	known, err := links.Links{Store: v.store}.Feedback(v.t.Context(), tenant, v.pull.URL())
 	require.NoError(v.t, err)
 	return known.Feedback
 }

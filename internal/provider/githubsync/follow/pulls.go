@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/model/window"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // comparePulls applies the pull requests among some changed issues, their feedback and their comments to linked cards.
@@ -47,7 +47,7 @@ func (t *turn) linkedURL(ctx context.Context, r *repository, f *githubsync.Found
 		return "", nil
 	}
 	url := githubsync.PullURL(r.HTMLURL, f.Issue.Number)
-	if cards, err := (engine.Links{Store: t.Store}).Cards(ctx, t.Hook.TenantID, url); err != nil || len(cards) == 0 {
+	if cards, err := (links.Links{Store: t.Store}).Cards(ctx, t.Hook.TenantID, url); err != nil || len(cards) == 0 {
 		return "", poll.Classify(err)
 	}
 	return url, nil
@@ -86,7 +86,7 @@ func (t *turn) linkPull(ctx context.Context, r *repository, f *githubsync.Found,
 	pr := githubsync.PolledPull(&r.Repository, f.Issue, p).Report(t.Hook)
 	beforeConnection := pr.State == tracker.PullOpen && pr.Predates(t.PullsSince.Truncate(time.Second))
 	pr.Old = beforeConnection || pr.Predates(f.Since.Add(-window.GitHubOverlap))
-	if _, err := (engine.Links{Store: t.Store, Board: t.Board, Hook: t.Hook}).TrackPull(ctx, t.Hook.TenantID, pr); err != nil {
+	if _, err := (links.Links{Store: t.Store, Board: t.Board, Hook: t.Hook}).TrackPull(ctx, t.Hook.TenantID, pr); err != nil {
 		return &poll.StoreError{Err: err}
 	}
 	return nil

@@ -8,11 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	enginelinks "github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func (w *world) connectLinking() *githubtest.Repo {
@@ -40,7 +40,7 @@ func TestPollingFindsMerges(t *testing.T) {
 		w.pass(time.Hour)
 		r := w.poller()
 		r.run(time.Second)
-		links := engine.Links{Store: r, Board: r.Board}
+		links := enginelinks.Links{Store: r, Board: r.Board}
 		linked := func(pull *githubtest.Issue) int {
 			cards, err := links.Cards(t.Context(), tenant, pull.URL())
 			require.NoError(t, err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	enginelinks "github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/githubsync"
@@ -15,7 +16,6 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // eventFeedback is the event of a row that reads a pull request. Its body is a feedback.Ref.
@@ -62,7 +62,7 @@ func (h *Handler) noteFeedback(ctx context.Context, d *delivery) (used bool, _ e
 		changes, err := h.TrackFeedback(ctx, inbound.PullSource{Hook: d.Hook}, f.Report)
 		return len(changes) > 0, err
 	}
-	cards, err := engine.Links{Store: h.Store}.Cards(ctx, d.Hook.TenantID, f.Report.URL)
+	cards, err := enginelinks.Links{Store: h.Store}.Cards(ctx, d.Hook.TenantID, f.Report.URL)
 	if len(cards) == 0 {
 		return false, err
 	}
@@ -77,7 +77,7 @@ func (h *Handler) noteFeedback(ctx context.Context, d *delivery) (used bool, _ e
 // deferChecks stores a row for each open pull request whose head may be the commit of a check. Deliveries name
 // no pull requests for statuses and forks.
 func (h *Handler) deferChecks(ctx context.Context, d *delivery, f *githubsync.FeedbackDelivery) (used bool, _ error) {
-	links := engine.Links{Store: h.Store, Hook: d.Hook}
+	links := enginelinks.Links{Store: h.Store, Hook: d.Hook}
 	urls, err := links.OpenPulls(ctx)
 	if err != nil {
 		return false, err

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // notice records that a check or a workflow has ended, or that a pull request was reviewed, for the
@@ -112,7 +112,7 @@ func (h *Handler) noticeEvent(ctx context.Context, hook *trigger.Hook, n *github
 		e.Notice.FromRun = new(card.link.Reported)
 	}
 	if n.ByBot() { // it may have followed from a launch
-		e.Cause, err = engine.InheritedCause(ctx, h.Store, hook.TenantID, card.BoardID, card.ID, now)
+		e.Cause, err = rows.InheritedCause(ctx, h.Store, hook.TenantID, card.BoardID, card.ID, now)
 	}
 	return e, errors.Join(err, e.Validate())
 }

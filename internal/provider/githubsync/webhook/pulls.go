@@ -5,12 +5,12 @@ import (
 	"errors"
 	"slices"
 
+	enginelinks "github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // pull applies a `pull_request` delivery to the cards that it is linked to, and then to its own.
@@ -56,7 +56,7 @@ func (h *Handler) link(ctx context.Context, d *delivery, pull *tracker.PullReque
 	if err != nil {
 		return nil, err
 	}
-	return engine.Links{Store: h.Store, Board: h.Board, Hook: d.Hook}.TrackPull(ctx, d.Hook.TenantID, pull)
+	return enginelinks.Links{Store: h.Store, Board: h.Board, Hook: d.Hook}.TrackPull(ctx, d.Hook.TenantID, pull)
 }
 
 // links reports whether the hook links the pull requests of the delivery's repository.
@@ -96,7 +96,7 @@ func (h *Handler) noticedCards(ctx context.Context, d *delivery, n *githubsync.N
 		return all, err
 	}
 	for i, url := range n.PullURLs() {
-		linked, err := engine.Links{Store: h.Store}.Cards(ctx, d.Hook.TenantID, url)
+		linked, err := enginelinks.Links{Store: h.Store}.Cards(ctx, d.Hook.TenantID, url)
 		if err != nil {
 			return nil, err
 		}

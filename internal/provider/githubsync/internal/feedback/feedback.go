@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/engine/links"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/githubsync"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // Reader applies the feedback on a hook's pull requests to their cards.
@@ -81,7 +81,7 @@ func (r *Reader) readOnce(ctx context.Context, c *githubapi.Client, repo string,
 	if r.OnlyOpen && !p.ClosedAt.IsZero() {
 		return &Result{Stamp: p.PullStamp}, nil
 	}
-	known, err := engine.Links{Store: r.Store}.Feedback(ctx, r.Hook.TenantID, githubsync.PullURL(p.Repository.HTMLURL, number))
+	known, err := links.Links{Store: r.Store}.Feedback(ctx, r.Hook.TenantID, githubsync.PullURL(p.Repository.HTMLURL, number))
 	if err != nil {
 		return nil, err
 	}
