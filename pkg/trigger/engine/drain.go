@@ -68,7 +68,9 @@ type tailBatch struct {
 	// Set by match.
 	matchedBatch
 	matchedAt time.Time
-	metered   *trigger.Head // head, with the members' runs that the batch adds
+
+	// Set by prepare.
+	metered *trigger.Head // head, with the members' runs that the batch adds
 
 	// Set by advance.
 	moved bool          // false if another replica has moved the cursor since the head was read
@@ -89,7 +91,10 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 	case len(b.events) == 0:
 		return Drained{}, nil
 	}
-	switch err := t.match(ctx, b); {
+	if err := t.match(ctx, b); err != nil {
+		return Drained{}, wrap(err)
+	}
+	switch err := t.prepare(ctx, b); {
 	case errors.Is(err, errMatchAgain):
 		return Drained{More: true}, nil
 	case err != nil:
@@ -148,7 +153,7 @@ func (t *Tail) read(ctx context.Context, b *tailBatch) error {
 	return nil
 }
 
-// match builds the rows of the batch's events, as they are to be inserted.
+// match builds the rows of the batch's events. Its only write counts a failure to read an event's card.
 func (t *Tail) match(ctx context.Context, b *tailBatch) (err error) {
 	b.matchedAt = time.Now()
 	if b.matchedBatch, err = t.matchBatch(ctx, b.head, b.events, b.room); err != nil {
@@ -161,6 +166,13 @@ func (t *Tail) match(ctx context.Context, b *tailBatch) (err error) {
 	}
 	b.events = b.events[:b.n]
 	b.full = b.full || b.cut || int64(b.n) == b.maxEvents
+	return nil
+}
+
+// prepare makes the writes that must precede the batch's rows, and adjusts the rows to their results. It records
+// the scheduled times that exceed the members' allowance, ends the runs of finished cards, delivers comments to
+// runs, and pauses the triggers that fire too often. It returns errMatchAgain if the matched state has changed.
+func (t *Tail) prepare(ctx context.Context, b *tailBatch) (err error) {
 	if b.metered, err = t.runMeter.Batch(ctx, b.head, &b.rows); err != nil {
 		return matchAgainAfterConflict(err)
 	}
