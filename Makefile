@@ -175,7 +175,8 @@ bench: build bin/testdb ## The whole path, from a card's move to the bot, beside
 
 .PHONY: bench-growth
 bench-growth: build bin/testdb ## What a million rows, a backlog and 10,000 tenants cost (GROWTH=flags)
-	bin/testdb sh -c 'TRIGGERD_MONGO_URI=$$TRIGGERD_TEST_MONGO_URI exec bin/triggerd bench-growth $(GROWTH)'
+	$(FAST) go build -buildvcs=false -o bin/growth ./internal/tools/growth
+	bin/testdb bin/growth $(GROWTH)
 
 .PHONY: lines
 lines: ## Count the lines of product code (REV=commit counts another commit)

@@ -14,12 +14,10 @@ import (
 // before a database is looked for.
 func TestBenchStoreTimeout(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"bench", "bench-growth"} {
-		for _, timeout := range []string{"0s", "-5s"} {
-			r := command(t, name, "--mongo-uri", nobody, "--store-timeout="+timeout)
-			require.Equal(t, exit.Failed, r.code)
-			require.Equal(t, "triggerd: --store-timeout: must be positive\n", r.err, name)
-		}
+	for _, timeout := range []string{"0s", "-5s"} {
+		r := command(t, "bench", "--mongo-uri", nobody, "--store-timeout="+timeout)
+		require.Equal(t, exit.Failed, r.code)
+		require.Equal(t, "triggerd: --store-timeout: must be positive\n", r.err)
 	}
 }
 

@@ -72,18 +72,17 @@ type cli struct {
 	Projections triggers.ProjectionsCmd `cmd:"" group:"manage" help:"Manage boards that mirror each other."`
 	Audit       tenants.AuditCmd        `cmd:"" group:"manage" help:"Show the audit log: who changed what."`
 
-	Doctor      admin.DoctorCmd      `cmd:"" group:"run" help:"Check whether a MongoDB deployment, or an application's PostgreSQL, is suitable for triggerd."`
-	Fsck        admin.FsckCmd        `cmd:"" group:"run" help:"Check the stored data for inconsistencies."`
-	Backup      admin.BackupCmd      `cmd:"" group:"run" help:"Write a backup of all data, while replicas run."`
-	Restore     admin.RestoreCmd     `cmd:"" group:"run" help:"Restore a backup into an empty database or a new data file."`
-	Reseal      admin.ResealCmd      `cmd:"" group:"run" help:"Encrypt all stored secrets with the first seal key."`
-	Schema      admin.SchemaCmd      `cmd:"" group:"run" help:"Check or create the database's indexes."`
-	Postgres    admin.PostgresCmd    `cmd:"" group:"run" help:"Print the SQL for an application on PostgreSQL, or import its cards."`
-	Migrate     admin.MigrateCmd     `cmd:"" group:"run" help:"Convert a database of version 0.1.0 to the current format."`
-	Bench       admin.BenchCmd       `cmd:"" group:"run" help:"Measure the engine on this machine."`
-	BenchGrowth admin.BenchGrowthCmd `cmd:"" hidden:"" group:"run" help:"Measure how history, backlogs and idle tenants slow it down."`
-	Completion  completionCmd        `cmd:"" group:"run" help:"Print a shell completion script for commands, flags and names."`
-	Version     versionCmd           `cmd:"" group:"run" help:"Print the version."`
+	Doctor     admin.DoctorCmd   `cmd:"" group:"run" help:"Check whether a MongoDB deployment, or an application's PostgreSQL, is suitable for triggerd."`
+	Fsck       admin.FsckCmd     `cmd:"" group:"run" help:"Check the stored data for inconsistencies."`
+	Backup     admin.BackupCmd   `cmd:"" group:"run" help:"Write a backup of all data, while replicas run."`
+	Restore    admin.RestoreCmd  `cmd:"" group:"run" help:"Restore a backup into an empty database or a new data file."`
+	Reseal     admin.ResealCmd   `cmd:"" group:"run" help:"Encrypt all stored secrets with the first seal key."`
+	Schema     admin.SchemaCmd   `cmd:"" group:"run" help:"Check or create the database's indexes."`
+	Postgres   admin.PostgresCmd `cmd:"" group:"run" help:"Print the SQL for an application on PostgreSQL, or import its cards."`
+	Migrate    admin.MigrateCmd  `cmd:"" group:"run" help:"Convert a database of version 0.1.0 to the current format."`
+	Bench      admin.BenchCmd    `cmd:"" group:"run" help:"Measure the engine on this machine."`
+	Completion completionCmd     `cmd:"" group:"run" help:"Print a shell completion script for commands, flags and names."`
+	Version    versionCmd        `cmd:"" group:"run" help:"Print the version."`
 }
 
 var groups = []kong.Group{

@@ -79,3 +79,11 @@ func (c *BenchCmd) Run(ctx context.Context, std output.Streams) error {
 	_, err = fmt.Fprint(std.Out, report.String())
 	return err
 }
+
+// progress tells on a terminal what is under way; done clears the line.
+func progress(std output.Streams) (tell func(format string, args ...any), done func()) {
+	if output.Terminal(std.Err) {
+		return func(format string, args ...any) { fmt.Fprintf(std.Err, "\r\x1b[K"+format, args...) }, func() { fmt.Fprint(std.Err, "\r\x1b[K") }
+	}
+	return nil, func() {}
+}

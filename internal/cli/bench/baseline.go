@@ -56,7 +56,7 @@ func newBaseline(ctx context.Context, r *run) (*baseline, error) {
 		subs: make(map[string]string),
 	}
 	for i := range r.Subscriptions {
-		b.subs[labelOf(i)] = fmt.Sprint("sub-", i)
+		b.subs[LabelOf(i)] = fmt.Sprint("sub-", i)
 	}
 	_, err := b.rows.Indexes().CreateOne(ctx, mongo.IndexModel{Keys: bson.D{{Key: "state", Value: 1}, {Key: "not_before", Value: 1}}})
 	return b, err
@@ -83,7 +83,7 @@ func (b *baseline) slice(ctx context.Context) (effects int, took time.Duration, 
 	g.Go(func() error {
 		defer close(materialized)
 		for tenant := range b.run.Tenants {
-			if err := b.tail(gctx, tenantID(tenant)); err != nil {
+			if err := b.tail(gctx, TenantID(tenant)); err != nil {
 				return err
 			}
 		}
@@ -141,7 +141,7 @@ func (b *baseline) materialize(ctx context.Context, e *trigger.Event) error {
 				return err
 			}
 		}
-		row := baseRow{ID: basePrefix + trigger.EffectID(e.ID(), sub), State: "pending", NotBefore: b.store.Now(), Tenant: e.TenantID, BotID: botID(0), Event: e}
+		row := baseRow{ID: basePrefix + trigger.EffectID(e.ID(), sub), State: "pending", NotBefore: b.store.Now(), Tenant: e.TenantID, BotID: BotID(0), Event: e}
 		if _, err := b.rows.UpdateOne(ctx, bson.D{{Key: "_id", Value: row.ID}}, bson.D{{Key: "$setOnInsert", Value: row}}, options.UpdateOne().SetUpsert(true)); err != nil {
 			return fmt.Errorf("upsert %s: %w", row.ID, err)
 		}

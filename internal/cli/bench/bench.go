@@ -105,7 +105,7 @@ func (p *Params) Validate() error {
 // run is one run under way.
 type run struct {
 	Params
-	meter    *meter
+	meter    *Meter
 	store    trigger.Store // that emits, and that is looked into
 	open     func(ctx context.Context) (trigger.Store, func(), error)
 	launched *ledger
@@ -125,7 +125,7 @@ func Run(ctx context.Context, p Params) (_ *Report, err error) {
 	if p.Progress == nil {
 		p.Progress = func(string, ...any) {}
 	}
-	r := &run{Params: p, meter: &meter{}, launched: newLedger(), report: &Report{
+	r := &run{Params: p, meter: &Meter{}, launched: newLedger(), report: &Report{
 		Store: "memory", Events: p.Events, Tenants: p.Tenants, Replicas: p.Replicas, Launcher: "noop",
 		GoVersion: runtime.Version(), CPUs: runtime.GOMAXPROCS(0),
 	}}
@@ -153,7 +153,7 @@ func Run(ctx context.Context, p Params) (_ *Report, err error) {
 	if err := r.verify(ctx); err != nil {
 		return nil, err
 	}
-	r.report.RSSPeakBytes = peakRSS("self")
+	r.report.RSSPeakBytes = PeakRSS("self")
 	return r.report, nil
 }
 
@@ -199,7 +199,7 @@ func (r *run) openStore(ctx context.Context) (closeAll func() error, err error) 
 		return nil, err
 	}
 	r.store = store
-	r.open = func(ctx context.Context) (trigger.Store, func(), error) { return connect(ctx, r.meter.monitor()) }
+	r.open = func(ctx context.Context) (trigger.Store, func(), error) { return connect(ctx, r.meter.Monitor()) }
 	closeAll = func() error {
 		defer closeStore()
 		dctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
@@ -296,8 +296,8 @@ func (r *run) settle(ctx context.Context, owed int) (time.Duration, error) {
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
-	counted := r.meter.read()
-	r.meter.byKind()
+	counted := r.meter.Read()
+	r.meter.ByKind()
 	began := time.Now()
 	e, err := r.start(ctx, tailAndWorker)
 	if err != nil {
@@ -307,7 +307,7 @@ func (r *run) settle(ctx context.Context, owed int) (time.Duration, error) {
 	took := time.Since(began)
 	runtime.ReadMemStats(&after)
 	e.stop()
-	r.report.Compared.add(r.meter.read().minus(counted), r.meter.byKind())
+	r.report.Compared.add(r.meter.Read().Minus(counted), r.meter.ByKind())
 	r.report.Compared.Allocations += after.Mallocs - before.Mallocs
 	r.report.Compared.AllocatedBytes += after.TotalAlloc - before.TotalAlloc
 	return took, err

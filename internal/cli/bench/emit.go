@@ -21,13 +21,17 @@ const emitters = 4
 
 const quiet = "quiet" // a label that fires nothing
 
-func tenantID(i int) string { return fmt.Sprintf("bench-%05d", i) }
+// TenantID returns the id of a run's tenant.
+func TenantID(i int) string { return fmt.Sprintf("bench-%05d", i) }
 
-func botID(i int) string { return fmt.Sprint("bot-", i) }
+// BotID returns the id of a tenant's bot.
+func BotID(i int) string { return fmt.Sprint("bot-", i) }
 
-func subID(i int) string { return fmt.Sprint("sub-", i) }
+// SubID returns the id of a tenant's subscription.
+func SubID(i int) string { return fmt.Sprint("sub-", i) }
 
-func labelOf(i int) string { return fmt.Sprint("take-", i) }
+// LabelOf returns the label that fires subscription i.
+func LabelOf(i int) string { return fmt.Sprint("take-", i) }
 
 func (r *run) makeSealer() (err error) {
 	r.sealKey = seal.NewKey()
@@ -46,7 +50,7 @@ func (r *run) configure(ctx context.Context) error {
 	g.SetLimit(8)
 	for i := range r.Tenants {
 		g.Go(func() error {
-			id := tenantID(i)
+			id := TenantID(i)
 			if err := r.store.Tenants().Save(ctx, &trigger.Tenant{ID: id, Name: id, Revision: 1}); err != nil {
 				return err
 			}
@@ -59,21 +63,21 @@ func (r *run) configure(ctx context.Context) error {
 				return err
 			}
 			for j := range r.Bots {
-				sealed, err := r.sealer.Seal(trigger.BotOwner(id, botID(j)), []byte("a secret of the bench's own, 32 b"))
+				sealed, err := r.sealer.Seal(trigger.BotOwner(id, BotID(j)), []byte("a secret of the bench's own, 32 b"))
 				if err != nil {
 					return err
 				}
 				if err := r.store.Bots().Save(ctx, &trigger.Bot{
-					TenantID: id, ID: botID(j), BotSpec: trigger.BotSpec{URL: r.botURL(), Replay: trigger.ReplaySafe, Record: r.Record}, Secret: sealed, Revision: 1,
+					TenantID: id, ID: BotID(j), BotSpec: trigger.BotSpec{URL: r.botURL(), Replay: trigger.ReplaySafe, Record: r.Record}, Secret: sealed, Revision: 1,
 				}); err != nil {
 					return err
 				}
 			}
 			for j := range r.Subscriptions {
-				name := subID(j)
+				name := SubID(j)
 				if err := r.store.Subscriptions().Save(ctx, &trigger.Subscription{
 					TenantID: id, ID: name, SubscriptionSpec: trigger.SubscriptionSpec{
-						BotID: botID(j % r.Bots), MaxPerMinute: &storm, If: trigger.Conditions{Columns: []string{"ready"}, LabelsAll: []string{labelOf(j)}},
+						BotID: BotID(j % r.Bots), MaxPerMinute: &storm, If: trigger.Conditions{Columns: []string{"ready"}, LabelsAll: []string{LabelOf(j)}},
 					}, Revision: 1,
 				}); err != nil {
 					return err
@@ -110,7 +114,7 @@ func (e *emitter) next(tenant int) (cardID, label string, owed int) {
 	e.cards[tenant]++
 	label = quiet
 	if e.matches(n) {
-		label, owed = labelOf(n%e.run.Subscriptions), 1
+		label, owed = LabelOf(n%e.run.Subscriptions), 1
 	}
 	return fmt.Sprintf("card-%07d", n), label, owed
 }
@@ -141,7 +145,7 @@ func (e *emitter) slice(ctx context.Context, n int) (owed int, err error) {
 		g.Go(func() error {
 			for label, cards := range byLabel {
 				for call := range slices.Chunk(cards, board.ChangeManyMax) {
-					done, err := e.board.ChangeMany(ctx, tenantID(tenant), call, made(label))
+					done, err := e.board.ChangeMany(ctx, TenantID(tenant), call, made(label))
 					if err != nil {
 						return err
 					}

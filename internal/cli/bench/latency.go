@@ -60,13 +60,13 @@ func (r *run) steady(ctx context.Context, other bool) (*Latency, error) {
 		owed += one
 		if one == 1 {
 			// From when the change was due, not from when this loop came to it.
-			r.launched.await(tenantID(tenant), card, due)
+			r.launched.await(TenantID(tenant), card, due)
 		}
 		g.Go(func() error {
-			if _, err := board.Change(ctx, tenantID(tenant), card, made(label)); err != nil {
+			if _, err := board.Change(ctx, TenantID(tenant), card, made(label)); err != nil {
 				return err
 			}
-			_, err := board.Relay.Card(ctx, tenantID(tenant), card)
+			_, err := board.Relay.Card(ctx, TenantID(tenant), card)
 			return err
 		})
 	}
@@ -98,7 +98,7 @@ func (r *run) verify(ctx context.Context) error {
 	for tenant := range r.Tenants {
 		after := ""
 		for {
-			rows, err := r.store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID(tenant), AfterID: after, Limit: 5000})
+			rows, err := r.store.EffectList(ctx, trigger.EffectQuery{TenantID: TenantID(tenant), AfterID: after, Limit: 5000})
 			if err != nil {
 				return fmt.Errorf("verify: %w", err)
 			}

@@ -20,12 +20,13 @@ type Counts struct {
 	Bytes int64 `json:"bytes"`
 }
 
-func (c Counts) minus(o Counts) Counts {
+// Minus returns what was counted since o.
+func (c Counts) Minus(o Counts) Counts {
 	return Counts{c.Commands - o.Commands, c.Documents - o.Documents, c.Bytes - o.Bytes}
 }
 
-// meter counts the commands of the connections that it listens to.
-type meter struct {
+// Meter counts the commands of the connections that it listens to.
+type Meter struct {
 	commands, documents, bytes atomic.Int64
 
 	mu      sync.Mutex
@@ -40,8 +41,8 @@ type Kind struct {
 	MS float64 `json:"ms"`
 }
 
-// byKind returns what there was of each kind since the last call.
-func (m *meter) byKind() map[string]Kind {
+// ByKind returns what there was of each kind since the last call.
+func (m *Meter) ByKind() map[string]Kind {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	kinds := m.kinds
@@ -49,7 +50,7 @@ func (m *meter) byKind() map[string]Kind {
 	return kinds
 }
 
-func (m *meter) count(e *event.CommandStartedEvent) {
+func (m *Meter) count(e *event.CommandStartedEvent) {
 	kind := e.CommandName
 	if coll, ok := e.Command.Lookup(e.CommandName).StringValueOK(); ok {
 		kind += " " + coll
@@ -62,7 +63,7 @@ func (m *meter) count(e *event.CommandStartedEvent) {
 	m.pending[e.RequestID] = kind
 }
 
-func (m *meter) finished(e event.CommandFinishedEvent) {
+func (m *Meter) finished(e event.CommandFinishedEvent) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.kinds == nil {
@@ -74,11 +75,13 @@ func (m *meter) finished(e event.CommandFinishedEvent) {
 	m.kinds[kind] = Kind{k.Commands + 1, k.MS + float64(e.Duration.Microseconds())/1000}
 }
 
-func (m *meter) read() Counts {
+// Read returns the counts so far.
+func (m *Meter) Read() Counts {
 	return Counts{m.commands.Load(), m.documents.Load(), m.bytes.Load()}
 }
 
-func (m *meter) monitor() *event.CommandMonitor {
+// Monitor returns the listener for a connection.
+func (m *Meter) Monitor() *event.CommandMonitor {
 	return &event.CommandMonitor{
 		Started: func(_ context.Context, e *event.CommandStartedEvent) {
 			m.commands.Add(1)
@@ -102,9 +105,9 @@ func (m *meter) monitor() *event.CommandMonitor {
 	}
 }
 
-// peakRSS is the most memory that a process ever had resident, in bytes; 0
+// PeakRSS is the most memory that a process ever had resident, in bytes; 0
 // where the system does not tell. pid may be "self".
-func peakRSS(pid string) int64 {
+func PeakRSS(pid string) int64 {
 	status, err := os.ReadFile("/proc/" + pid + "/status")
 	if err != nil {
 		return 0

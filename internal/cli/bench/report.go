@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -32,7 +33,7 @@ type Latency struct {
 }
 
 func newLatency(took []time.Duration) *Latency {
-	return &Latency{Launches: len(took), P50: quantile(took, 0.5), P95: quantile(took, 0.95), P99: quantile(took, 0.99), Max: quantile(took, 1)}
+	return &Latency{Launches: len(took), P50: Quantile(took, 0.5), P95: Quantile(took, 0.95), P99: Quantile(took, 0.99), Max: Quantile(took, 1)}
 }
 
 // Compared is what the effects cost that went from the log to settled.
@@ -133,4 +134,13 @@ func (r *Report) String() string {
 	latency("emitted by another replica", r.LatencyOther)
 	line("memory", "%d MiB resident at most", r.RSSPeakBytes>>20)
 	return b.String()
+}
+
+// Quantile returns a quantile of the durations, in milliseconds.
+func Quantile(took []time.Duration, q float64) float64 {
+	s := slices.Sorted(slices.Values(took))
+	if len(s) == 0 {
+		return 0
+	}
+	return float64(s[min(int(q*float64(len(s))), len(s)-1)].Microseconds()) / 1000
 }

@@ -1,4 +1,4 @@
-package bench_test
+package main
 
 import (
 	"context"
@@ -18,7 +18,6 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
-	"github.com/triggerd/triggerd/internal/cli/bench"
 	"github.com/triggerd/triggerd/internal/store/seal"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/tier"
@@ -32,7 +31,7 @@ import (
 // serveEnv has this test's binary serve a database instead: URI and name.
 const serveEnv = "BENCH_TEST_SERVE"
 
-// serve is `triggerd serve`, which a package that it imports can't run.
+// serve stands in for `triggerd serve`, so that the test needs no build of the program.
 func serve(at string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
@@ -63,10 +62,10 @@ func serve(at string) error {
 	return nil
 }
 
-func growthParams(t *testing.T) bench.GrowthParams {
+func growthParams(t *testing.T) GrowthParams {
 	t.Helper()
 	uri := testdb.URI(t)
-	return bench.GrowthParams{
+	return GrowthParams{
 		MongoURI: uri, Database: "bench_" + uuid.NewString()[:8], Timeout: wait.Deadline, Rounds: 1, IdleFor: 3 * time.Second, ServeFor: time.Second,
 		Serve: func(ctx context.Context, database string, env []string) *exec.Cmd {
 			exe, err := os.Executable()
@@ -79,9 +78,9 @@ func growthParams(t *testing.T) bench.GrowthParams {
 }
 
 // measureGrowth measures, and sees that nothing is left on the server.
-func measureGrowth(t *testing.T, p bench.GrowthParams) *bench.Growth {
+func measureGrowth(t *testing.T, p GrowthParams) *Growth {
 	t.Helper()
-	report, err := bench.MeasureGrowth(t.Context(), p)
+	report, err := MeasureGrowth(t.Context(), p)
 	require.NoError(t, err)
 	raw, err := json.Marshal(report)
 	require.NoError(t, err)
@@ -99,7 +98,7 @@ func measureGrowth(t *testing.T, p bench.GrowthParams) *bench.Growth {
 // sendsMore are the failures that depend neither on how busy the machine is, as
 // times of some milliseconds do, nor on when the server last gathered what it
 // knows of so few rows, as the index does that it prefers.
-func sendsMore(report *bench.Growth) (out []string) {
+func sendsMore(report *Growth) (out []string) {
 	for _, f := range report.Failures {
 		if strings.Contains(f, " commands") {
 			out = append(out, f)
@@ -144,23 +143,23 @@ func TestGrowth(t *testing.T) {
 
 func TestGrowthRefusesByFlag(t *testing.T) {
 	t.Parallel()
-	for flag, set := range map[string]func(*bench.GrowthParams){
-		"--mongo-uri": func(p *bench.GrowthParams) { p.MongoURI = "" },
-		"--history":   func(p *bench.GrowthParams) { p.History = []int{1000, 10} },
-		"--backlog":   func(p *bench.GrowthParams) { p.Backlog = []int{0} },
-		"--tenants":   func(p *bench.GrowthParams) { p.Tenants = []int{10, bench.GrowthTenantsMax + 1} },
-		"--pending":   func(p *bench.GrowthParams) { p.Pending = -1 },
-		"--rounds":    func(p *bench.GrowthParams) { p.Rounds = 0 },
-		"--idle-for":  func(p *bench.GrowthParams) { p.Tenants, p.IdleFor = []int{10}, 0 },
-		"--serve-for": func(p *bench.GrowthParams) { p.Pending, p.ServeFor = 10, 0 },
+	for flag, set := range map[string]func(*GrowthParams){
+		"--mongo-uri": func(p *GrowthParams) { p.MongoURI = "" },
+		"--history":   func(p *GrowthParams) { p.History = []int{1000, 10} },
+		"--backlog":   func(p *GrowthParams) { p.Backlog = []int{0} },
+		"--tenants":   func(p *GrowthParams) { p.Tenants = []int{10, GrowthTenantsMax + 1} },
+		"--pending":   func(p *GrowthParams) { p.Pending = -1 },
+		"--rounds":    func(p *GrowthParams) { p.Rounds = 0 },
+		"--idle-for":  func(p *GrowthParams) { p.Tenants, p.IdleFor = []int{10}, 0 },
+		"--serve-for": func(p *GrowthParams) { p.Pending, p.ServeFor = 10, 0 },
 	} {
-		p := bench.GrowthParams{MongoURI: "mongodb://127.0.0.1:1/", Rounds: 1, Backlog: []int{10}}
+		p := GrowthParams{MongoURI: "mongodb://127.0.0.1:1/", Rounds: 1, Backlog: []int{10}}
 		set(&p)
-		_, err := bench.MeasureGrowth(t.Context(), p)
+		_, err := MeasureGrowth(t.Context(), p)
 		field := (*tracker.FieldError)(nil)
 		require.ErrorAs(t, err, &field, flag)
 		require.Equal(t, flag, field.Field)
 	}
-	_, err := bench.MeasureGrowth(t.Context(), bench.GrowthParams{MongoURI: "mongodb://127.0.0.1:1/", Rounds: 1})
+	_, err := MeasureGrowth(t.Context(), GrowthParams{MongoURI: "mongodb://127.0.0.1:1/", Rounds: 1})
 	require.ErrorContains(t, err, "--history", "nothing to measure")
 }

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"bytes"
@@ -14,10 +14,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/cli/bench"
 	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/server"
 )
+
+// stall is how long a server may launch nothing before its run fails.
+const stall = time.Minute
 
 // IdleCost is what an idle replica sends.
 type IdleCost struct {
@@ -52,21 +56,19 @@ func (g *growth) idle(ctx context.Context) error {
 			return err
 		}
 		worlds[i], costs[i].Tenants = w, n
-		if err := w.makeSealer(); err != nil {
-			return err
-		}
 		if costs[i].JanitorCommands, err = w.janitor(ctx); err != nil {
 			return fmt.Errorf("janitor: %w", err)
 		}
 	}
 	for i, w := range worlds {
-		store, closeStore, err := w.open(ctx)
+		sealer, _ := w.Sealer()
+		store, closeStore, err := w.Connect(ctx)
 		if err != nil {
 			return err
 		}
 		defer closeStore()
 		replica, err := server.New(server.Params{
-			Store: store, Sealer: w.sealer, Launcher: noop{w.launched}, Logger: zerolog.Nop(), Listen: "127.0.0.1:0",
+			Store: store, Sealer: sealer, Launcher: w.Launcher(), Logger: zerolog.Nop(), Listen: "127.0.0.1:0",
 			Name: "bench", Timing: server.TimingDefault(),
 		})
 		if err != nil {
@@ -84,27 +86,27 @@ func (g *growth) idle(ctx context.Context) error {
 	// After the loops' first rounds, and the check of all heads, which is made once.
 	for _, w := range worlds {
 		for sent := int64(checking); sent >= checking; {
-			before, window := w.meter.read(), max(g.IdleFor/10, 3*maintenance.BeatEveryDefault) // it begins after two beats
+			before, window := w.Meter().Read(), max(g.IdleFor/10, 3*maintenance.BeatEveryDefault) // it begins after two beats
 			if err := retry.Sleep(ctx, window); err != nil {
 				return err
 			}
-			sent = int64(float64(w.meter.read().minus(before).Commands) / window.Seconds())
+			sent = int64(float64(w.Meter().Read().Minus(before).Commands) / window.Seconds())
 		}
 	}
-	before, began := make([]Counts, len(worlds)), time.Now()
+	before, began := make([]bench.Counts, len(worlds)), time.Now()
 	for i, w := range worlds {
-		before[i] = w.meter.read()
-		w.meter.byKind()
+		before[i] = w.Meter().Read()
+		w.Meter().ByKind()
 	}
 	if err := retry.Sleep(ctx, time.Until(began.Add(g.IdleFor))); err != nil {
 		return err
 	}
 	for i, w := range worlds {
-		sent, c := w.meter.read().minus(before[i]), &costs[i]
+		sent, c := w.Meter().Read().Minus(before[i]), &costs[i]
 		c.CommandsPerS = float64(sent.Commands)/time.Since(began).Seconds() + float64(c.JanitorCommands)/maintenance.JanitorEveryDefault.Seconds()
 		c.DocumentsPerS = float64(sent.Documents) / time.Since(began).Seconds()
 		c.ByKind = make(map[string]int64)
-		for name, k := range w.meter.byKind() {
+		for name, k := range w.Meter().ByKind() {
 			c.ByKind[name] = k.Commands
 		}
 		c.Ratio = c.CommandsPerS / costs[0].CommandsPerS
@@ -118,20 +120,20 @@ func (g *growth) idle(ctx context.Context) error {
 
 // janitor returns what a janitor sends that has been round once.
 func (w *world) janitor(ctx context.Context) (int64, error) {
-	store, closeStore, err := w.open(ctx)
+	store, closeStore, err := w.Connect(ctx)
 	if err != nil {
 		return 0, err
 	}
 	defer closeStore()
 	j := &maintenance.Janitor{Cards: store, Log: store, Heads: store, Outbox: store, Clock: store, Logger: zerolog.Nop()}
-	var before Counts
+	var before bench.Counts
 	for range 2 {
-		before = w.meter.read()
+		before = w.Meter().Read()
 		if err := j.Clean(ctx); err != nil {
 			return 0, err
 		}
 	}
-	return w.meter.read().minus(before).Commands, nil
+	return w.Meter().Read().Minus(before).Commands, nil
 }
 
 // memory has a server work on many pending rows, and reads what it had resident
@@ -148,17 +150,18 @@ func (g *growth) memory(ctx context.Context) (err error) {
 	if err := w.loadPending(ctx, w.database(), g.Pending); err != nil {
 		return fmt.Errorf("load %d rows (pending): %w", g.Pending, err)
 	}
-	stop, err := w.makeLauncher(ctx)
+	stop, err := w.StartBot(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	if err := w.configure(ctx); err != nil {
+	if err := w.Configure(ctx); err != nil {
 		return fmt.Errorf("configure: %w", err)
 	}
 	g.Progress("memory: serve for %s", g.ServeFor)
 	log := &said{}
-	cmd := g.Serve(ctx, w.Database, []string{"TRIGGERD_SEAL_KEY=" + w.sealKey})
+	_, sealKey := w.Sealer()
+	cmd := g.Serve(ctx, w.Database, []string{"TRIGGERD_SEAL_KEY=" + sealKey})
 	cmd.Stderr = log
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = time.Minute
@@ -171,7 +174,7 @@ func (g *growth) memory(ctx context.Context) (err error) {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		err = errors.Join(err, <-ended)
 	}()
-	for began := time.Now(); w.launched.count() == 0; {
+	for began := time.Now(); w.Launched() == 0; {
 		select {
 		case err := <-ended:
 			ended <- nil
@@ -189,8 +192,8 @@ func (g *growth) memory(ctx context.Context) (err error) {
 		return err
 	}
 	g.report.Memory = &ServerMemory{
-		PendingRows: g.Pending, Lanes: pendingTenants * pendingBots, Launched: w.launched.count(),
-		RSSPeakBytes: peakRSS(strconv.Itoa(cmd.Process.Pid)), Warned: log.lines(), Log: log.String(),
+		PendingRows: g.Pending, Lanes: pendingTenants * pendingBots, Launched: w.Launched(),
+		RSSPeakBytes: bench.PeakRSS(strconv.Itoa(cmd.Process.Pid)), Warned: log.lines(), Log: log.String(),
 	}
 	if m := g.report.Memory; m.RSSPeakBytes > RSSMax {
 		g.failed("a server with %s pending rows had %d MiB resident, more than %d", size(m.PendingRows), m.RSSPeakBytes>>20, RSSMax>>20)

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/cli/bench"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -178,7 +179,7 @@ func (g *growth) failed(format string, args ...any) {
 
 // world is a database that something has grown in.
 type world struct {
-	*run
+	*bench.Rig
 	grown    string
 	rows     int
 	history  int // rows of each tenant that are over
@@ -197,20 +198,18 @@ type opKey struct {
 // world makes a database, has it seeded, and opens what the operations need.
 func (g *growth) world(ctx context.Context, grown string, rows int, seed func(ctx context.Context, s *boardmongo.Store) error) (*world, error) {
 	w := &world{grown: grown, rows: rows, sent: &recorder{}, ops: make(map[opKey]*samples), history: growthBefore}
-	w.run = &run{
-		Params: Params{
-			MongoURI: g.MongoURI, Database: fmt.Sprintf("%s_%d", g.Database, len(g.worlds)), Timeout: g.Timeout, Progress: g.Progress,
-			Tenants: 1, Bots: 1, Subscriptions: 1, MatchRatio: growthRatio,
-		},
-		meter: &meter{}, launched: newLedger(), report: &Report{},
-	}
 	g.Progress("%s: load %d", grown, rows)
 	var err error
-	if w.closeDB, err = w.openStore(ctx); err != nil {
+	w.Rig, err = bench.OpenRig(ctx, bench.Params{
+		MongoURI: g.MongoURI, Database: fmt.Sprintf("%s_%d", g.Database, len(g.worlds)), Timeout: g.Timeout, Progress: g.Progress,
+		Tenants: 1, Bots: 1, Subscriptions: 1, MatchRatio: growthRatio,
+	})
+	if err != nil {
 		return nil, err
 	}
+	w.closeDB = w.Close
 	g.worlds = append(g.worlds, w)
-	if err := seed(ctx, w.store.(*boardmongo.Store)); err != nil {
+	if err := seed(ctx, w.Store().(*boardmongo.Store)); err != nil {
 		return nil, fmt.Errorf("load %d rows (%s): %w", rows, grown, err)
 	}
 	return w, nil
@@ -225,7 +224,7 @@ func (w *world) close() error {
 	return closeDB()
 }
 
-func (w *world) database() *boardmongo.Store { return w.store.(*boardmongo.Store) }
+func (w *world) database() *boardmongo.Store { return w.Store().(*boardmongo.Store) }
 
 // samples are what one operation of a world took, each time.
 type samples struct {
@@ -244,12 +243,4 @@ func size(n int) string {
 		return fmt.Sprintf("%d k", n/1000)
 	}
 	return strconv.Itoa(n)
-}
-
-func quantile(took []time.Duration, q float64) float64 {
-	s := slices.Sorted(slices.Values(took))
-	if len(s) == 0 {
-		return 0
-	}
-	return float64(s[min(int(q*float64(len(s))), len(s)-1)].Microseconds()) / 1000
 }

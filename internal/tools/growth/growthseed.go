@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/triggerd/triggerd/internal/cli/bench"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -55,14 +56,14 @@ func oldEvent(tenant string, seq, sub int, at time.Time) trigger.Event {
 		BoardEvent: tracker.BoardEvent{
 			EID: fmt.Sprintf("board:%s-%d", tenant, seq), Kind: tracker.KindCreated, BoardID: "board", CardID: card, CardRev: 1, At: at, ToColumn: "ready",
 			Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "bench"},
-			After: &tracker.Snapshot{Incarnation: "i", Rev: 1, BoardID: "board", ColumnID: "ready", Title: "A card of the bench", Labels: []string{labelOf(sub)}},
+			After: &tracker.Snapshot{Incarnation: "i", Rev: 1, BoardID: "board", ColumnID: "ready", Title: "A card of the bench", Labels: []string{bench.LabelOf(sub)}},
 		},
 	}
 }
 
 // oldRow is what it owes, pending.
 func oldRow(e trigger.Event, sub int, bot string) trigger.Effect {
-	at, name := e.LoggedAt, subID(sub)
+	at, name := e.LoggedAt, bench.SubID(sub)
 	return trigger.Effect{
 		ID: trigger.EffectID(e.ID(), name), TenantID: e.TenantID, Kind: trigger.KindLaunch, Lane: trigger.LaneBot(bot), State: trigger.StatePending,
 		NotBefore: at, SubscriptionID: name, SubscriptionRevision: 1, BotID: bot, Replay: trigger.ReplaySafe, EventSeq: e.Seq, CardID: e.CardID, CardRev: 1,
@@ -88,7 +89,7 @@ func loadHistory(ctx context.Context, s *boardmongo.Store, tenant string, n, bes
 		return err
 	}
 	if err := load(ctx, s, "trigger_effects", n, func(i int) (string, trigger.Effect) {
-		row := oldRow(oldEvent(tenant, i+1, 0, at(i)), 0, botID(0))
+		row := oldRow(oldEvent(tenant, i+1, 0, at(i)), 0, bench.BotID(0))
 		row.ClaimID, row.Worker, row.ClaimedAt, row.Attempts = fmt.Sprintf("claim-%d", i/8), "bench", at(i), 1
 		switch i % 50 {
 		case 4, 14, 24, 34, 44:
@@ -143,37 +144,37 @@ func loadHead(ctx context.Context, s *boardmongo.Store, tenant string, seq int) 
 func loadIdle(ctx context.Context, s *boardmongo.Store, n int) error {
 	now := s.Now()
 	if err := load(ctx, s, "tenants", n, func(i int) (string, trigger.Tenant) {
-		return "/" + tenantID(i), trigger.Tenant{ID: tenantID(i), Name: tenantID(i), Revision: 1}
+		return "/" + bench.TenantID(i), trigger.Tenant{ID: bench.TenantID(i), Name: bench.TenantID(i), Revision: 1}
 	}); err != nil {
 		return err
 	}
 	if err := load(ctx, s, "tenant_heads", n, func(i int) (string, trigger.Head) {
-		return tenantID(i), trigger.Head{TenantID: tenantID(i), Seq: 1, Cursor: 1, DrainAfter: now}
+		return bench.TenantID(i), trigger.Head{TenantID: bench.TenantID(i), Seq: 1, Cursor: 1, DrainAfter: now}
 	}); err != nil {
 		return err
 	}
 	if err := load(ctx, s, "lanes", n, func(i int) (string, trigger.Lane) {
-		lane := trigger.Lane{TenantID: tenantID(i), Lane: trigger.LaneBot(botID(0)), Version: 3}
+		lane := trigger.Lane{TenantID: bench.TenantID(i), Lane: trigger.LaneBot(bench.BotID(0)), Version: 3}
 		if i%3 == 0 {
 			lane.DueAt = now.Add(time.Hour)
 		}
-		return tenantID(i) + "/" + lane.Lane, lane
+		return bench.TenantID(i) + "/" + lane.Lane, lane
 	}); err != nil {
 		return err
 	}
 	if err := load(ctx, s, "cards", n, func(i int) (string, tracker.Card) {
-		return tenantID(i) + "/c", tracker.Card{TenantID: tenantID(i), ID: "c", Rev: 1, Title: "A card of the bench", BoardID: "board", ColumnID: "ready"}
+		return bench.TenantID(i) + "/c", tracker.Card{TenantID: bench.TenantID(i), ID: "c", Rev: 1, Title: "A card of the bench", BoardID: "board", ColumnID: "ready"}
 	}); err != nil {
 		return err
 	}
 	if err := load(ctx, s, "board_events", n, func(i int) (string, trigger.Event) {
-		e := oldEvent(tenantID(i), 1, 0, now.Add(-time.Hour))
+		e := oldEvent(bench.TenantID(i), 1, 0, now.Add(-time.Hour))
 		return e.ID(), e
 	}); err != nil {
 		return err
 	}
 	return load(ctx, s, "trigger_effects", n, func(i int) (string, trigger.Effect) {
-		row := oldRow(oldEvent(tenantID(i), 1, 0, now.Add(-time.Hour)), 0, botID(0))
+		row := oldRow(oldEvent(bench.TenantID(i), 1, 0, now.Add(-time.Hour)), 0, bench.BotID(0))
 		row.State, row.Outcome, row.DoneAt = trigger.StateDone, trigger.OutcomeLaunched, row.UpdatedAt
 		return row.ID, row
 	})
@@ -185,31 +186,31 @@ func (w *world) loadPending(ctx context.Context, s *boardmongo.Store, n int) err
 	now := s.Now()
 	labels := make([]string, w.Subscriptions)
 	for i := range labels {
-		labels[i] = labelOf(i)
+		labels[i] = bench.LabelOf(i)
 	}
 	if err := load(ctx, s, "cards", w.Tenants, func(i int) (string, tracker.Card) {
-		return tenantID(i) + "/c", tracker.Card{
-			TenantID: tenantID(i), ID: "c", Incarnation: "i", Rev: 1, Title: "A card of the bench", BoardID: "board", ColumnID: "ready", Labels: labels,
+		return bench.TenantID(i) + "/c", tracker.Card{
+			TenantID: bench.TenantID(i), ID: "c", Incarnation: "i", Rev: 1, Title: "A card of the bench", BoardID: "board", ColumnID: "ready", Labels: labels,
 		}
 	}); err != nil {
 		return err
 	}
 	if err := load(ctx, s, "trigger_effects", n, func(i int) (string, trigger.Effect) {
 		tenant, sub := i%w.Tenants, i/w.Tenants%w.Subscriptions
-		e := oldEvent(tenantID(tenant), i/w.Tenants+1, sub, now)
+		e := oldEvent(bench.TenantID(tenant), i/w.Tenants+1, sub, now)
 		e.CardID = "c"
-		row := oldRow(e, sub, botID(sub%w.Bots))
+		row := oldRow(e, sub, bench.BotID(sub%w.Bots))
 		return row.ID, row
 	}); err != nil {
 		return err
 	}
 	var marks []trigger.LaneMark
 	for i := range w.Tenants {
-		if err := loadHead(ctx, s, tenantID(i), n/w.Tenants+1); err != nil {
+		if err := loadHead(ctx, s, bench.TenantID(i), n/w.Tenants+1); err != nil {
 			return err
 		}
 		for j := range w.Bots {
-			marks = append(marks, trigger.LaneMark{TenantID: tenantID(i), Lane: trigger.LaneBot(botID(j)), Due: now})
+			marks = append(marks, trigger.LaneMark{TenantID: bench.TenantID(i), Lane: trigger.LaneBot(bench.BotID(j)), Due: now})
 		}
 	}
 	return s.LaneMarkMany(ctx, marks)

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/event"
 
+	"github.com/triggerd/triggerd/internal/cli/bench"
 	"github.com/triggerd/triggerd/internal/tools/explain"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -92,7 +93,7 @@ func (r *recorder) take() []bson.D {
 func (g *growth) cases(ctx context.Context) error {
 	for _, n := range g.History {
 		w, err := g.probed(ctx, "history", n, 1, func(ctx context.Context, s *boardmongo.Store) error {
-			return loadHistory(ctx, s, tenantID(0), n, 0)
+			return loadHistory(ctx, s, bench.TenantID(0), n, 0)
 		})
 		if err != nil {
 			return err
@@ -102,11 +103,11 @@ func (g *growth) cases(ctx context.Context) error {
 	for _, n := range g.Backlog {
 		if _, err := g.probed(ctx, "backlog", n, 2, func(ctx context.Context, s *boardmongo.Store) error {
 			for i, beside := range []int{n, 0} {
-				if err := loadHistory(ctx, s, tenantID(i), growthBefore, beside); err != nil {
+				if err := loadHistory(ctx, s, bench.TenantID(i), growthBefore, beside); err != nil {
 					return err
 				}
 			}
-			return loadBacklog(ctx, s, tenantID(0), growthBot, growthBefore, n)
+			return loadBacklog(ctx, s, bench.TenantID(0), growthBot, growthBefore, n)
 		}); err != nil {
 			return err
 		}
@@ -137,10 +138,10 @@ func (g *growth) probed(ctx context.Context, grown string, rows, tenants int, se
 		return nil, err
 	}
 	w.Tenants = tenants
-	if err := w.configure(ctx); err != nil {
+	if err := w.Configure(ctx); err != nil {
 		return nil, fmt.Errorf("configure: %w", err)
 	}
-	monitor := w.meter.monitor()
+	monitor := w.Meter().Monitor()
 	count := monitor.Started
 	monitor.Started = func(ctx context.Context, e *event.CommandStartedEvent) {
 		count(ctx, e)
@@ -159,7 +160,7 @@ func (g *growth) probed(ctx context.Context, grown string, rows, tenants int, se
 
 // turn emits events of each tenant, and has each operation done once for each.
 func (w *world) turn(ctx context.Context, counts, explained bool) error {
-	owed, err := w.emitter.slice(ctx, w.Tenants*growthEvents)
+	owed, err := w.Emit(ctx, w.Tenants*growthEvents)
 	if err == nil && owed != w.Tenants*growthOwed {
 		err = fmt.Errorf("%d effects are expected", owed)
 	}
@@ -169,11 +170,11 @@ func (w *world) turn(ctx context.Context, counts, explained bool) error {
 	for i := range w.Tenants {
 		if err := w.operations(ctx, i, func(op string, do func() error) error {
 			w.sent.take()
-			before, began := w.meter.read(), time.Now()
+			before, began := w.Meter().Read(), time.Now()
 			if err := do(); err != nil {
 				return fmt.Errorf("%s: %w", op, err)
 			}
-			took, cost := time.Since(began), w.meter.read().minus(before)
+			took, cost := time.Since(began), w.Meter().Read().Minus(before)
 			key := opKey{i, op}
 			s := w.ops[key]
 			if s == nil {
@@ -212,7 +213,7 @@ func (w *world) explain(ctx context.Context, op string, s *samples) error {
 
 // operations does each operation once, for one tenant that has events to drain.
 func (w *world) operations(ctx context.Context, tenant int, measure func(op string, do func() error) error) error {
-	id, lane, s := tenantID(tenant), trigger.LaneBot(botID(0)), w.measured
+	id, lane, s := bench.TenantID(tenant), trigger.LaneBot(bench.BotID(0)), w.measured
 	now := s.Now().Add(time.Minute) // whatever is written meanwhile is due
 	claim := trigger.ClaimParams{
 		TenantID: id, Lane: lane, Worker: "bench", ClaimID: uuid.NewString(), Now: now, LeaseEnd: now.Add(engine.LeaseDefault), Limit: growthOwed,
@@ -288,7 +289,7 @@ func (g *growth) compare(worlds []*world) {
 				s := w.ops[opKey{tenant, op.name}]
 				c := GrowthCase{
 					Grown: w.grownFor(tenant), Rows: w.rows, Op: op.name,
-					MedianMS: quantile(s.took, 0.5), P90MS: quantile(s.took, 0.9), Commands: s.commands, Documents: s.documents, Indexes: s.indexes(),
+					MedianMS: bench.Quantile(s.took, 0.5), P90MS: bench.Quantile(s.took, 0.9), Commands: s.commands, Documents: s.documents, Indexes: s.indexes(),
 				}
 				key := c.Grown + "/" + c.Op
 				if _, ok := least[key]; !ok {
