@@ -31,36 +31,247 @@ linters:
     - usetesting
     - wastedassign
   settings:
-    # Imports point one way (docs/dev/architecture.md):
-    # tracker <- trigger <- match <- engine <- ops <- server/api <- server <- cli <- cmd
-    # boardmongo, boardmem and launch import tracker and trigger alone.
-    # `$` ends a path: without it a package is allowed with all below it.
+    # docs/dev/architecture.md has the layers. `$` ends a path: without it, a rule also covers the packages below.
     depguard:
       rules:
-        # The layers of internal/, from the bottom.
-        helpers:
-          files: ["**/internal/{base,cron,loop,text}/**", "!$test"]
+        # A layer imports only itself and the layers with lower numbers. The lower layers list what they may
+        # import, and the higher ones what they may not.
+        layer-01-helpers:
+          files: ["**/internal/base/**", "**/internal/text/**", "**/pkg/tracker/**", "!$test"]
           list-mode: lax
-          allow: [github.com/triggerd/triggerd/internal/base, github.com/triggerd/triggerd/internal/base/loop, github.com/triggerd/triggerd/internal/text, github.com/triggerd/triggerd/pkg/tracker]
+          allow:
+            - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/text
+            - github.com/triggerd/triggerd/pkg/tracker
           deny:
-            - {pkg: github.com/triggerd/triggerd, desc: helpers are below pkg/trigger}
-        services:
-          files: ["**/internal/{editplan,maintenance,service,stream,wording}/**", "!$test"]
+            - {pkg: github.com/triggerd/triggerd, desc: that package is in a higher layer}
+        layer-02-model:
+          files: ["**/internal/model/**", "!$test"]
+          list-mode: lax
+          allow:
+            - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/text
+            - github.com/triggerd/triggerd/pkg/tracker
+            - github.com/triggerd/triggerd/internal/model
+          deny:
+            - {pkg: github.com/triggerd/triggerd, desc: that package is in a higher layer}
+        layer-03-contract:
+          files: ["**/pkg/trigger/*.go", "!$test"]
+          list-mode: lax
+          allow:
+            - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/text
+            - github.com/triggerd/triggerd/pkg/tracker
+            - github.com/triggerd/triggerd/internal/model
+            - github.com/triggerd/triggerd/pkg/trigger$
+          deny:
+            - {pkg: github.com/triggerd/triggerd, desc: that package is in a higher layer}
+        layer-04-stores:
+          files: ["**/internal/store/**", "**/pkg/boardmem/**", "**/pkg/boardmongo/**", "**/pkg/seal/**", "!$test"]
+          list-mode: lax
+          allow:
+            - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/text
+            - github.com/triggerd/triggerd/pkg/tracker
+            - github.com/triggerd/triggerd/internal/model
+            - github.com/triggerd/triggerd/pkg/trigger$
+            - github.com/triggerd/triggerd/internal/store
+            - github.com/triggerd/triggerd/pkg/boardmem
+            - github.com/triggerd/triggerd/pkg/boardmongo
+            - github.com/triggerd/triggerd/pkg/seal
+          deny:
+            - {pkg: github.com/triggerd/triggerd, desc: that package is in a higher layer}
+        layer-05-rules:
+          files: ["**/pkg/trigger/match/**", "**/pkg/trigger/board/**", "**/internal/rule/**", "**/internal/client/**", "**/pkg/botkit/**", "!$test"]
+          list-mode: lax
+          allow:
+            - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/text
+            - github.com/triggerd/triggerd/pkg/tracker
+            - github.com/triggerd/triggerd/internal/model
+            - github.com/triggerd/triggerd/pkg/trigger$
+            - github.com/triggerd/triggerd/internal/store
+            - github.com/triggerd/triggerd/pkg/boardmem
+            - github.com/triggerd/triggerd/pkg/boardmongo
+            - github.com/triggerd/triggerd/pkg/seal
+            - github.com/triggerd/triggerd/pkg/trigger/match
+            - github.com/triggerd/triggerd/pkg/trigger/board
+            - github.com/triggerd/triggerd/internal/rule
+            - github.com/triggerd/triggerd/internal/client
+            - github.com/triggerd/triggerd/pkg/botkit
+          deny:
+            - {pkg: github.com/triggerd/triggerd, desc: that package is in a higher layer}
+        layer-06-engine:
+          files: ["**/internal/engine/**", "**/internal/app/**", "**/pkg/trigger/engine/**", "!$test"]
           list-mode: lax
           deny:
-            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the engine builds on these}
-            - {pkg: github.com/triggerd/triggerd/internal/provider, desc: providers build on these}
-            - {pkg: github.com/triggerd/triggerd/internal/provider/githubapi, desc: providers build on these}
-            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: the runner builds on these}
-            - {pkg: github.com/triggerd/triggerd/internal/cli/bench, desc: benchmarks build on these}
-        providers:
-          files: ["**/internal/{githubapi,provider}/**", "!$test"]
+            - {pkg: github.com/triggerd/triggerd/internal/plan, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/ops, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/provider, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/pkg/launch, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/manage, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/pkg/server/apply, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/api, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/web, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
+        layer-07-plans:
+          files: ["**/internal/plan/**", "**/pkg/trigger/ops/**", "!$test"]
           list-mode: lax
           deny:
-            - {pkg: github.com/triggerd/triggerd/internal/provider/githubsync, desc: GitHub is one provider among others}
-            - {pkg: github.com/triggerd/triggerd/internal/api, desc: the API builds on providers}
-            - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: the server builds on providers}
-            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: the runner builds on providers}
+            - {pkg: github.com/triggerd/triggerd/internal/provider, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/pkg/launch, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/manage, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/pkg/server/apply, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/api, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/web, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
+        layer-08-providers:
+          files: ["**/internal/provider/**", "**/pkg/launch/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/manage, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/pkg/server/apply, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/api, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/web, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
+        layer-09-configuration:
+          files: ["**/internal/manage/**", "**/pkg/server/apply/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/api, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/web, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
+        layer-10-interfaces:
+          files: ["**/internal/api/**", "**/internal/web/**", "**/pkg/server/*.go", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
+        layer-11-programs:
+          files: ["**/internal/runner/**", "**/internal/cli/**", "**/cmd/triggerd/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
+        # The order within a layer.
+        store:
+          files: ["**/internal/store/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/seal, desc: that package builds on this room}
+        match-and-board:
+          files: ["**/pkg/trigger/match/**", "**/pkg/trigger/board/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/rule, desc: that package builds on these}
+            - {pkg: github.com/triggerd/triggerd/internal/client, desc: that package builds on these}
+            - {pkg: github.com/triggerd/triggerd/pkg/botkit, desc: that package builds on these}
+        rule:
+          files: ["**/internal/rule/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/client, desc: a rule needs no server}
+            - {pkg: github.com/triggerd/triggerd/pkg/botkit, desc: a rule needs no server}
+        engine:
+          files: ["**/internal/engine/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/app, desc: that package builds on this room}
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: that package builds on this room}
+        app:
+          files: ["**/internal/app/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: that package builds on this room}
+        plan:
+          files: ["**/internal/plan/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/ops, desc: that package builds on this room}
+        provider:
+          files: ["**/internal/provider/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/launch, desc: that package builds on this room}
+        manage:
+          files: ["**/internal/manage/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/server/apply, desc: that package builds on this room}
+        api:
+          files: ["**/internal/api/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/web, desc: a command uses the API without a replica}
+            - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: a command uses the API without a replica}
+        web:
+          files: ["**/internal/web/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: the web UI calls the API}
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the web UI calls the API}
+            - {pkg: github.com/triggerd/triggerd/internal/engine, desc: the web UI calls the API}
+        runner:
+          files: ["**/internal/runner/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/server, desc: the runner knows the server by its API}
+            - {pkg: github.com/triggerd/triggerd/internal/api, desc: the runner knows the server by its API}
+            - {pkg: github.com/triggerd/triggerd/internal/web, desc: the runner knows the server by its API}
+            - {pkg: github.com/triggerd/triggerd/internal/manage, desc: the runner knows the server by its API}
+            - {pkg: github.com/triggerd/triggerd/internal/provider/githubsync, desc: the runner knows the server by its API}
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the runner knows the server by its API}
+            - {pkg: github.com/triggerd/triggerd/internal/engine, desc: the runner knows the server by its API}
+            - {pkg: github.com/alecthomas/kong, desc: flags belong to internal/cli}
+        # Drivers and I/O.
+        stores-by-their-ports:
+          files: ["**/internal/**", "**/pkg/**", "!**/internal/{cli,testing,tools}/**", "!**/pkg/{boardmem,boardmongo}/**", "!**/internal/store/{archive,bsondoc}/*.go", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/boardmongo, desc: only the command line chooses a store}
+            - {pkg: github.com/triggerd/triggerd/pkg/boardmem, desc: only the command line chooses a store}
+            - {pkg: go.mongodb.org, desc: only the command line chooses a store}
+        postgres-by-its-port:
+          files: ["**/internal/**", "**/pkg/**", "!**/internal/{cli,testing,tools}/**", "!**/internal/app/postgres/appdb/*.go", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/app/postgres/appdb, desc: use the port internal/model/pgoutbox}
+            - {pkg: github.com/jackc, desc: use the port internal/model/pgoutbox}
+            - {pkg: database/sql, desc: use the port internal/model/pgoutbox}
+        no-network:
+          files: ["**/pkg/trigger/**", "**/internal/engine/**", "**/internal/app/**", "**/internal/plan/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: net, desc: the engine knows no network}
+        tracker:
+          files: ["**/pkg/tracker/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/text/address, github.com/triggerd/triggerd/internal/text/duedate, github.com/triggerd/triggerd/internal/text/lazyregexp]
+          deny:
+            - {pkg: net/http, desc: the board does no I/O}
+            - {pkg: os, desc: the board does no I/O}
+        ruletype:
+          files: ["**/internal/model/ruletype/*.go", "**/internal/text/exprtext/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd]
         convert:
           files: ["**/internal/cli/convert/*.go", "!$test"]
           list-mode: lax
@@ -68,22 +279,49 @@ linters:
             - {pkg: os, desc: the converter does no I/O}
             - {pkg: net, desc: the converter does no I/O}
             - {pkg: github.com/triggerd/triggerd/pkg/server, desc: the converter needs no server}
-        runner:
-          files: ["**/internal/runner/**", "!$test"]
+        editor:
+          files: ["**/internal/web/internal/editor/*.go", "!$test"]
           list-mode: lax
           deny:
-            - {pkg: github.com/triggerd/triggerd/pkg/server, desc: the runner knows the server by its API}
-            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the runner knows the server by its API}
-            - {pkg: github.com/alecthomas/kong, desc: flags belong to internal/cli}
+            - {pkg: net/http, desc: package web has the handlers}
+            - {pkg: html/template, desc: package web has the templates}
+        storetest:
+          files: ["**/internal/testing/storetest/*.go", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: what a store has to do needs no engine}
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/match, desc: what a store has to do needs no engine}
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/ops, desc: what a store has to do needs no engine}
+            - {pkg: github.com/triggerd/triggerd/pkg/boardmongo, desc: the suite knows stores by their ports}
+            - {pkg: github.com/triggerd/triggerd/pkg/boardmem, desc: the suite knows stores by their ports}
+            - {pkg: go.mongodb.org, desc: the suite knows stores by their ports}
+        # The engine's parts: rows <- meter <- admission, links, outsiders, waiting, writeback <- actions, projections, runs.
+        engine-parts:
+          files: ["**/internal/engine/{rows,admission,links,meter,outsiders,waiting,writeback}/*.go", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/engine/admission, desc: these parts share only rows and meter}
+            - {pkg: github.com/triggerd/triggerd/internal/engine/links, desc: these parts share only rows and meter}
+            - {pkg: github.com/triggerd/triggerd/internal/engine/outsiders, desc: these parts share only rows and meter}
+            - {pkg: github.com/triggerd/triggerd/internal/engine/waiting, desc: these parts share only rows and meter}
+            - {pkg: github.com/triggerd/triggerd/internal/engine/writeback, desc: these parts share only rows and meter}
+            - {pkg: github.com/triggerd/triggerd/internal/engine/actions, desc: these parts share only rows and meter}
+            - {pkg: github.com/triggerd/triggerd/internal/engine/projections, desc: these parts share only rows and meter}
+            - {pkg: github.com/triggerd/triggerd/internal/engine/runs, desc: these parts share only rows and meter}
         # The command line: cli/internal/* <- the groups of commands <- cli <- cmd.
         commands:
           files: ["**/internal/cli/*/**"]
           list-mode: lax
-          allow: [github.com/triggerd/triggerd/internal/cli/internal/]
+          allow:
+            - github.com/triggerd/triggerd/internal/cli/internal/
+            - github.com/triggerd/triggerd/internal/cli/bench
+            - github.com/triggerd/triggerd/internal/cli/convert
+            - github.com/triggerd/triggerd/internal/cli/migrate
+            - github.com/triggerd/triggerd/internal/cli/tracing
           deny:
             - {pkg: github.com/triggerd/triggerd/internal/cli, desc: groups of commands share only internal/cli/internal}
         below-cli:
-          files: ["!**/internal/cli/**", "!**/cmd/triggerd/*.go", "!**/chaos/nomanual/*.go"]
+          files: ["!**/internal/cli/**", "!**/cmd/triggerd/*.go", "!**/chaos/nomanual/*.go", "!**/internal/tools/growth/*.go", "!**/internal/testing/providertest/*_test.go"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/internal/cli, desc: the command line is the top layer of the product}
@@ -96,274 +334,6 @@ linters:
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/docs$, desc: editing a page must rebuild only the program}
-        product:
-          files: ["!**/internal/{testing,tools}/**", "!$test"]
-          list-mode: lax
-          deny:
-            - {pkg: github.com/triggerd/triggerd/internal/testing, desc: test support is the top layer}
-            - {pkg: github.com/triggerd/triggerd/internal/tools, desc: build tools are the top layer}
-        # The engine's rooms: rows <- meter <- admission, links, outsiders, waiting, writeback <- actions, projections, runs.
-        rooms:
-          files: ["**/pkg/trigger/engine/internal/{rows,admission,links,meter,outsiders,waiting,writeback}/*.go", "!$test"]
-          list-mode: lax
-          allow: [github.com/triggerd/triggerd/internal/engine/rows, github.com/triggerd/triggerd/internal/engine/meter]
-          deny:
-            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: these rooms know only the packages rows and meter}
-        tracker:
-          files: ["**/pkg/tracker/*.go", "!$test"]
-          list-mode: strict
-          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/text/address, github.com/triggerd/triggerd/internal/text/duedate, github.com/triggerd/triggerd/internal/text/lazyregexp]
-          deny:
-            - {pkg: net/http, desc: the board does no I/O}
-            - {pkg: os, desc: the board does no I/O}
-        trigger:
-          files: ["**/pkg/trigger/*.go", "!$test"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/triggerd/triggerd/internal/model/ruletype
-            - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/base/cron
-            - github.com/triggerd/triggerd/pkg/tracker
-            - github.com/google/uuid
-          deny:
-            - {pkg: net, desc: the engine knows no network}
-            - {pkg: database/sql, desc: the engine knows no database}
-        match:
-          files: ["**/pkg/trigger/match/*.go", "!$test"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/triggerd/triggerd/internal/model/ruletype
-            - github.com/triggerd/triggerd/pkg/tracker
-            - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/base/cron
-            - github.com/triggerd/triggerd/internal/model/retired
-            - cel.dev/cel-go
-            - github.com/bmatcuk/doublestar/v4
-            - github.com/ncruces/go-strftime
-          deny:
-            - {pkg: net, desc: the engine knows no network}
-            - {pkg: database/sql, desc: the engine knows no database}
-        board:
-          files: ["**/pkg/trigger/board/*.go", "**/internal/{loop,stream,maintenance}/*.go", "!$test"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/triggerd/triggerd/internal/store/member
-            - github.com/triggerd/triggerd/internal/text/lazyregexp
-            - github.com/triggerd/triggerd/pkg/tracker
-            - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/pkg/trigger/board
-            - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/store/storeports
-            - github.com/triggerd/triggerd/internal/store/chain
-            - github.com/triggerd/triggerd/internal/store/declared
-            - github.com/triggerd/triggerd/internal/store/failures
-            - github.com/triggerd/triggerd/internal/base/loop
-            - github.com/google/uuid
-            - github.com/rs/zerolog
-          deny:
-            - {pkg: net, desc: the engine knows no network}
-        engine:
-          files: ["**/pkg/trigger/engine/*.go", "**/pkg/trigger/engine/internal/**", "!$test"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/triggerd/triggerd/internal/rule/actionfield
-            - github.com/triggerd/triggerd/internal/rule/naming
-            - github.com/triggerd/triggerd/internal/model/ruletype
-            - github.com/triggerd/triggerd/internal/store/storeports
-            - github.com/triggerd/triggerd/internal/engine/closing
-            - github.com/triggerd/triggerd/internal/store/declared
-            - github.com/triggerd/triggerd/internal/store/history
-            - github.com/triggerd/triggerd/internal/engine/limits
-            - github.com/triggerd/triggerd/internal/store/member
-            - github.com/triggerd/triggerd/internal/engine/oldpaths
-            - github.com/triggerd/triggerd/internal/app/outboxwait
-            - github.com/triggerd/triggerd/internal/engine/pace
-            - github.com/triggerd/triggerd/internal/engine/timers
-            - github.com/triggerd/triggerd/internal/engine/writestate
-            - github.com/triggerd/triggerd/internal/rule/editplan
-            - github.com/triggerd/triggerd/internal/rule/message
-            - github.com/triggerd/triggerd/internal/engine/unblock
-            - github.com/triggerd/triggerd/internal/store/restored
-            - github.com/triggerd/triggerd/internal/store/rowscan
-            - github.com/triggerd/triggerd/internal/base/cron
-            - github.com/triggerd/triggerd/pkg/trigger/engine/internal
-            - github.com/triggerd/triggerd/pkg/tracker
-            - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/pkg/trigger/match
-            - github.com/triggerd/triggerd/pkg/trigger/board
-            - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/store/chain
-            - github.com/triggerd/triggerd/internal/base/loop
-            - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/engine/maintenance
-            - github.com/triggerd/triggerd/internal/engine/stream
-            - github.com/google/uuid
-            - github.com/rs/zerolog
-          deny:
-            - {pkg: net, desc: the engine knows no network}
-            - {pkg: database/sql, desc: the engine knows no database}
-        ops:
-          files: ["**/pkg/trigger/ops/*.go", "!$test"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/triggerd/triggerd/internal/engine/maintenance
-            - github.com/triggerd/triggerd/internal/engine/limits
-            - github.com/triggerd/triggerd/internal/text/rate
-            - github.com/triggerd/triggerd/internal/text/exprtext
-            - github.com/triggerd/triggerd/internal/text/address
-            - github.com/triggerd/triggerd/pkg/tracker
-            - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/rule/wording
-            - github.com/triggerd/triggerd/internal/rule
-            - github.com/triggerd/triggerd/internal/store/storeports
-            - github.com/triggerd/triggerd/internal/store/declared
-            - github.com/triggerd/triggerd/internal/store/history
-            - github.com/triggerd/triggerd/internal/store/member
-            - github.com/triggerd/triggerd/internal/store/majority
-            - github.com/triggerd/triggerd/internal/store/failures
-            - github.com/triggerd/triggerd/internal/store/rowscan
-            - github.com/triggerd/triggerd/internal/store/suspects
-            - github.com/triggerd/triggerd/internal/text/shellword
-            - github.com/triggerd/triggerd/internal/plan$
-            - github.com/triggerd/triggerd/internal/plan/repair$
-            - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/base/loop
-            - github.com/triggerd/triggerd/internal/text/duedate
-            - github.com/triggerd/triggerd/internal/text/duration
-            - github.com/triggerd/triggerd/internal/model/display
-            - github.com/triggerd/triggerd/internal/text/slackmarkup
-            - github.com/triggerd/triggerd/internal/text/lazyregexp
-            - github.com/triggerd/triggerd/internal/engine/oldpaths
-            - github.com/triggerd/triggerd/internal/app/outboxwait
-            - github.com/triggerd/triggerd/internal/engine/pace
-            - github.com/triggerd/triggerd/internal/engine/timers
-            - github.com/triggerd/triggerd/internal/engine/writestate
-            - github.com/triggerd/triggerd/internal/rule/editplan
-            - github.com/triggerd/triggerd/pkg/trigger/board
-            - github.com/triggerd/triggerd/pkg/trigger/match
-            - github.com/triggerd/triggerd/pkg/trigger/engine
-            - github.com/google/uuid
-            - github.com/rs/zerolog
-          deny:
-            - {pkg: net, desc: the engine knows no network}
-            - {pkg: database/sql, desc: the engine knows no database}
-        storetest:
-          files: ["**/internal/testing/storetest/*.go", "!$test"]
-          list-mode: lax
-          deny:
-            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: what a store has to do needs no engine}
-            - {pkg: github.com/triggerd/triggerd/pkg/trigger/match, desc: what a store has to do needs no engine}
-            - {pkg: github.com/triggerd/triggerd/pkg/trigger/ops, desc: what a store has to do needs no engine}
-            - {pkg: github.com/triggerd/triggerd/pkg/boardmongo, desc: the suite knows stores by their ports}
-            - {pkg: github.com/triggerd/triggerd/pkg/boardmem, desc: the suite knows stores by their ports}
-            - {pkg: go.mongodb.org, desc: the suite knows stores by their ports}
-        boardmem:
-          files: ["**/pkg/boardmem/*.go", "!$test"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/triggerd/triggerd/pkg/tracker
-            - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/service/legacy/legacystore
-            - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/store/bsondoc
-            - github.com/triggerd/triggerd/internal/store/failures
-            - github.com/triggerd/triggerd/internal/store/storeformat
-            - github.com/tidwall/btree
-            - go.etcd.io/bbolt
-            - go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore
-            - go.mongodb.org/mongo-driver/v2/bson
-        boardmongo:
-          files: ["**/pkg/boardmongo/*.go", "!$test"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/triggerd/triggerd/pkg/tracker
-            - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/service/legacy/legacystore
-            - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/store/chain
-            - github.com/triggerd/triggerd/internal/store/majority
-            - github.com/triggerd/triggerd/internal/store/failures
-            - github.com/triggerd/triggerd/internal/store/bsondoc
-            - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/store/storeformat
-            - go.mongodb.org/mongo-driver/v2
-            - golang.org/x
-            - github.com/google/uuid
-        launch:
-          files: ["**/pkg/launch/*.go", "!$test"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/triggerd/triggerd/internal/base/rest
-            - github.com/triggerd/triggerd/pkg/tracker
-            - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/rule/wording
-            - github.com/triggerd/triggerd/internal/rule/botcheck
-            - github.com/triggerd/triggerd/internal/rule/message
-            - github.com/triggerd/triggerd/internal/base/signature
-            - github.com/triggerd/triggerd/internal/provider/githubapi$
-            - github.com/rabbitmq/amqp091-go
-            - github.com/triggerd/triggerd/internal/base/task
-            - github.com/triggerd/triggerd/internal/text
-        server:
-          files: ["**/pkg/server/**/*.go", "!$test"]
-          list-mode: lax
-          deny:
-            - {pkg: github.com/triggerd/triggerd/pkg/boardmongo, desc: the server knows stores by their ports}
-            - {pkg: github.com/triggerd/triggerd/pkg/boardmem, desc: the server knows stores by their ports}
-            - {pkg: go.mongodb.org, desc: the server knows stores by their ports}
-            - {pkg: github.com/triggerd/triggerd/cmd, desc: imports point one way}
-        web:
-          files: ["**/internal/web/*.go", "**/internal/web/internal/**", "!$test"]
-          list-mode: lax
-          deny:
-            - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: the server has the pages}
-            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: pages call the API}
-        editor:
-          files: ["**/internal/web/internal/editor/*.go", "!$test"]
-          list-mode: lax
-          deny:
-            - {pkg: net/http, desc: package web has the handlers}
-            - {pkg: html/template, desc: package web has the templates}
-        ruletype:
-          files: ["**/internal/model/ruletype/*.go", "**/internal/text/exprtext/*.go", "!$test"]
-          list-mode: strict
-          allow: [$gostd]
-        lint:
-          files: ["**/internal/rule/{chain,lint}/*.go", "!$test"]
-          list-mode: lax
-          deny:
-            - {pkg: github.com/triggerd/triggerd/pkg/server, desc: the server asks for the warnings}
-        words:
-          files: ["**/internal/rule/*.go", "**/internal/rule/words/*.go", "!$test"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/triggerd/triggerd/internal/base/cron
-            - github.com/triggerd/triggerd/internal/rule/editplan
-            - github.com/triggerd/triggerd/internal/rule$
-            - github.com/triggerd/triggerd/internal/rule/actionfield
-            - github.com/triggerd/triggerd/internal/rule/phrasebook
-            - github.com/triggerd/triggerd/internal/model/ruletype
-            - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/rule/wording
-            - github.com/triggerd/triggerd/pkg/tracker
-            - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/pkg/trigger/match
-        api:
-          files: ["**/internal/api/*.go", "!$test"]
-          list-mode: lax
-          deny:
-            - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: a command uses the API without a replica}
     misspell:
       ignore-rules: [accidently] # a real payload's spelling
     errcheck:

@@ -1,5 +1,8 @@
 // Package api is the HTTP API under /v1, with one file for each resource. It needs a
 // store, but no running replica.
+//
+// The room is in layer 10 of docs/dev/architecture.md. Its packages may import pkg/server/apply, manage and the
+// layers below them, but not web or pkg/server.
 package api
 
 import (

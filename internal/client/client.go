@@ -1,6 +1,8 @@
 // Package client calls the HTTP API: a server's, or one in the same process.
 // The command line is built on it, so that each command does the same whether
 // it is given a server or a database.
+//
+// The room is in layer 5 of docs/dev/architecture.md. Its packages may import rule and the layers below it.
 package client
 
 import (

@@ -11,6 +11,10 @@
 //   - difference.go compares a plan with that of the saved triggers.
 //   - gaps.go and firings.go serve the forecast of a single trigger.
 //   - result.go has the response, and words.go its sentences.
+//
+// Package handover passes on the work of a trigger that its policy has dropped. Package repair says what an edit
+// does to unfinished launches. The room is in layer 7 of docs/dev/architecture.md. Its packages may import
+// pkg/trigger/engine and the layers below it, but not pkg/trigger/ops.
 package plan
 
 import (

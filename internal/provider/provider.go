@@ -11,6 +11,9 @@
 //
 // The runner imports this package and each provider's, so none of them may import the engine.
 // internal/testing/providertest is the conformance suite.
+//
+// The room also has each tracker's client, and its sync. The room is in layer 8 of docs/dev/architecture.md. Its
+// packages may import pkg/trigger/ops and the layers below it.
 package provider
 
 import (

@@ -1,13 +1,17 @@
 // Package rule is the model of a trigger's meaning: its type, and a clause for each field that decides when it
 // fires. These packages complete the model:
 //
-//   - ruletype names the types, and says what each type allows.
+//   - model/ruletype names the types, and says what each type allows.
 //   - text/exprtext says what an expression reads.
 //   - words puts a rule into words: its sentence, its caption, its conditions and the next step.
-//   - lint has the warnings about valid rules that may not work as intended.
+//   - manage/lint has the warnings about valid rules that may not work as intended.
 //   - chain says which triggers an action can fire.
 //
 // Only package match decides whether an event fires a trigger.
+//
+// The room also has editplan, which decides what an edit does to a card and its issue, and wording, which has the
+// texts about launches. The room is in layer 5 of docs/dev/architecture.md. Its packages may import
+// pkg/trigger/match, pkg/trigger/board and the layers below them.
 package rule
 
 import (

@@ -1,4 +1,4 @@
-// Package web serves the pages.
+// Package web serves the web UI and the manual.
 //
 // A page is a client of the API: its handler calls /v1 in this process with the visitor's
 // token (call.api), and gets the types of package api. So roles, checks, audit and errors
@@ -29,4 +29,7 @@
 // Write paths as if the server were at the root, and build them with call.to or view.To. The sub-path of
 // the public URL is added to redirects, and to the attributes in linkAttributes. Scripts read addresses
 // from those attributes.
+//
+// The room is in layer 10 of docs/dev/architecture.md. Its packages may import api and the layers below it, but
+// neither the engine nor pkg/server.
 package web
