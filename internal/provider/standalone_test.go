@@ -42,7 +42,7 @@ func TestNothingDependsOnTheServer(t *testing.T) {
 		deps, err := exec.CommandContext(t.Context(), "go", append([]string{"list", "-deps"}, packages...)...).CombinedOutput()
 		require.NoError(t, err, "%s", deps)
 		require.Contains(t, string(deps), "/internal/provider/inbound\n")
-		require.NotContains(t, string(deps), "/triggerd/pkg/server")
+		require.NotRegexp(t, `/triggerd/(pkg/server|internal/(api|web|manage))`, string(deps))
 	}
 }
 
@@ -53,7 +53,7 @@ func TestTheRunnerDoesNotDependOnTheEngine(t *testing.T) {
 	deps, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "../runner/...").CombinedOutput()
 	require.NoError(t, err, "%s", deps)
 	require.Contains(t, string(deps), "/internal/provider/providers\n")
-	require.NotContains(t, string(deps), "/pkg/trigger/engine")
+	require.NotRegexp(t, `/triggerd/(pkg/trigger/engine|internal/engine/)`, string(deps))
 }
 
 const secret = "standalone-secret-0123456789abcdef"

@@ -19,6 +19,6 @@ func TestBotkitImportsNoServerCode(t *testing.T) {
 	packages := strings.Fields(string(out))
 	require.Contains(t, packages, "github.com/triggerd/triggerd/internal/base/signature")
 	for _, p := range packages {
-		require.NotRegexp(t, `go-github|ghinstallation|mongo-driver|cel-go|triggerd/(internal/provider/githubapi|pkg/launch|pkg/server)`, p)
+		require.NotRegexp(t, `go-github|ghinstallation|mongo-driver|cel-go|triggerd/(internal/(provider|api|web|manage|engine)|pkg/launch|pkg/server)`, p)
 	}
 }

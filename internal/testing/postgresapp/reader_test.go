@@ -332,6 +332,6 @@ func TestProgramsThatEmbedTriggerdImportNoDriverForPostgreSQL(t *testing.T) {
 	inputs.GoSources(t)
 	out, err := exec.Command("go", "list", "-deps", "github.com/triggerd/triggerd/pkg/...").Output()
 	require.NoError(t, err)
-	require.Contains(t, string(out), "engine/internal/pgreader")
+	require.Contains(t, string(out), "internal/app/pgreader")
 	require.NotContains(t, string(out), "github.com/jackc/")
 }

@@ -43,7 +43,7 @@ func findInProduct(t *testing.T, files fs.FS, rule func(file string, n ast.Node)
 }
 
 var (
-	runnerOrInit = regexp.MustCompile(`^(internal/(runner|workflow)/|internal/cli/bots/(init|botrun|runner))`)
+	runnerOrInit = regexp.MustCompile(`^(internal/(runner|api/workflow)/|internal/cli/bots/(init|botrun|runner))`)
 	forgeName    = regexp.MustCompile(`(?i)github|gitea\b|gitea(?-i:[A-Z_])|forgejo|gitlab|\bGH_`)
 	modulePath   = regexp.MustCompile(`^"github\.com/[\w-]+/`)
 

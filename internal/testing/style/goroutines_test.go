@@ -13,7 +13,7 @@ import (
 
 var (
 	// outsideReplica has the code that no replica runs in the background. schema_apply.go runs before its start.
-	outsideReplica = regexp.MustCompile(`^(internal/(bench|runner|cli)/|pkg/(botkit|trigger/storetest)/|pkg/boardmongo/schema_apply\.go)`)
+	outsideReplica = regexp.MustCompile(`^(internal/(runner|cli)/|pkg/botkit/|pkg/boardmongo/schema_apply\.go)`)
 	serveCommand   = regexp.MustCompile(`^internal/cli/serve/`)
 	// The web UI imports the package task as background.
 	confinesPanics = regexp.MustCompile(`^((task|background)\.(Run|Guard|Restart)|w\.safely)$`)
