@@ -190,7 +190,7 @@ func (a *API) sealed(tenantID string, secrets []trigger.SealedSecrets) (out []op
 	for _, s := range secrets {
 		for _, value := range s.Values {
 			_, err := a.Sealer.Open(s.Owner, value)
-			if err == nil || a.As != nil && errors.Is(err, seal.ErrNoKey) { // a command may do without the replicas' key
+			if err == nil || (a.As != nil && errors.Is(err, seal.ErrNoKey)) { // a command may do without the replicas' key
 				continue
 			}
 			i := slices.IndexFunc(out, func(t ops.Trouble) bool { return t.Cause == err.Error() })

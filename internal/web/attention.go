@@ -249,7 +249,7 @@ func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 	for i := range items {
 		item := newInboxItem(&items[i])
 		item.Trigger = w.titles.of(item.Trigger)
-		byCause := item.Kind == ops.InboxStranded || item.Kind == ops.InboxTrouble && w.Filter["person"] == ""
+		byCause := item.Kind == ops.InboxStranded || (item.Kind == ops.InboxTrouble && w.Filter["person"] == "")
 		if !byCause && item.matches(w.Filter) && w.count(item.Status().Class, 1, false) {
 			item.Bot = w.titles.call.called().Bot(item.Bot) // the filter has the stored name
 			w.Items = append(w.Items, item)
@@ -277,8 +277,8 @@ func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 		}
 		kind.Count, kind.AtLeast = cause.Count, cause.AtLeast
 		// Of the long lists, the first is open.
-		open := w.Filter["only"] != "" || cause.Count <= fewLaunches || !opened && cause.State == trigger.StateFailed
-		opened = opened || cause.State == trigger.StateFailed && cause.Count > fewLaunches
+		open := w.Filter["only"] != "" || cause.Count <= fewLaunches || (!opened && cause.State == trigger.StateFailed)
+		opened = opened || (cause.State == trigger.StateFailed && cause.Count > fewLaunches)
 		thing := "launch"
 		if cause.Hook != "" {
 			thing = "change"

@@ -227,7 +227,7 @@ func progress(e *api.EffectDetail, ofAgent bool) (out []happened) {
 // lineOf returns the index of the last line of progress that has a text, which may be cut; -1 if none has.
 func lineOf(lines []trigger.RunLine, text string) int {
 	for i, line := range slices.Backward(lines) {
-		if start, cut := strings.CutSuffix(line.Text, "…"); line.Text == text || cut && strings.HasPrefix(text, start) {
+		if start, cut := strings.CutSuffix(line.Text, "…"); line.Text == text || (cut && strings.HasPrefix(text, start)) {
 			return i
 		}
 	}

@@ -237,7 +237,7 @@ func (l *triggerList) passes(s *api.Subscription) bool {
 	onAllBoards := s.On.BoardID == "" && !s.Type().Scheduled()
 	concerns := board == "" || s.On.BoardID == board || onAllBoards
 	for _, a := range s.Actions() {
-		concerns = concerns || a.Create != nil && a.Create.BoardID == board
+		concerns = concerns || (a.Create != nil && a.Create.BoardID == board)
 	}
 	text := tracker.Fold(s.Name + " " + s.Title + " " + s.Policy + " " + l.Rule(&s.SubscriptionSpec).Sentence().String())
 	return concerns && !slices.ContainsFunc(strings.Fields(tracker.Fold(l.Filter["text"])), func(word string) bool { return !strings.Contains(text, word) })

@@ -32,7 +32,7 @@ func ParseDependency(body []byte) (*DependencyDelivery, error) {
 		return nil, err
 	}
 	d := &DependencyDelivery{blocker: githubapi.IssueRef{RepositoryID: b.BlockingRepo.ID, Number: b.Blocking.Number}, added: b.Action == "blocked_by_added"}
-	if !d.added && b.Action != "blocked_by_removed" || d.blocker.RepositoryID <= 0 || d.blocker.Number <= 0 {
+	if (!d.added && b.Action != "blocked_by_removed") || d.blocker.RepositoryID <= 0 || d.blocker.Number <= 0 {
 		return nil, ErrUnused
 	}
 	d.blockerRepository = b.BlockingRepo.FullName

@@ -345,7 +345,7 @@ func (t *turn) behind(ctx context.Context, found []*githubsync.Found) (gaps []*g
 		mayHideChange := (t.Fast && t.Hook.ReadsComments()) || isPull(f)
 		known := t.noteUpdate(f, card)
 		again := (mayHideChange && !known) || t.skips(r.ID, f.Number())
-		if again && live(card) != nil || githubsync.Behind(t.mapping(r, f), live(card), f) {
+		if (again && live(card) != nil) || githubsync.Behind(t.mapping(r, f), live(card), f) {
 			gaps = append(gaps, f)
 		}
 	}
