@@ -207,7 +207,7 @@ func (c *card) is(want string) *card {
 	require.Equal(c.t, want, describe(stored.ColumnID, stored.Labels, stored.Assignees))
 	if c.issue != nil {
 		require.Equal(c.t, want, describe(stored.ColumnID, c.issue.Labels(), c.issue.Assignees()), "on GitHub")
-		require.Equal(c.t, stored.ColumnID == "done", c.issue.Closed(), "closed on GitHub")
+		require.Equal(c.t, stored.ColumnID == "done" || stored.ColumnID == "dropped", c.issue.Closed(), "closed on GitHub")
 	}
 	return c
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/web/gallery"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -35,11 +37,13 @@ var exampleRules = []rule{
 	}},
 
 	{70, "the guide warns and closes a quiet pull request", pulls, "", func(w *world) {
-		w.save(strings.ReplaceAll(manual.Example(w.t, pullGuide, "name: warn-quiet"), "dropped", "done"))
+		w.addDropped()
+		w.save(manual.Example(w.t, pullGuide, "name: warn-quiet"))
 		quietPullIsClosed(w, "No activity for 30 days.")
 	}},
 
 	{71, "the template warns and closes a quiet pull request", pulls, "", func(w *world) {
+		w.addDropped()
 		w.saveTemplate("stale-pulls")
 		pinned := w.propose(eve, "Pinned").label(mona, "pinned")
 		quietPullIsClosed(w, "Inactive for 30 days. Push or reply within a week to keep it open.")
@@ -93,16 +97,21 @@ triggers:
 	}},
 
 	{94, "the guide closes a duplicate", onlyIssues, "", func(w *world) {
-		w.save(strings.ReplaceAll(manual.Example(w.t, "docs/tracker-rules.md", "name: reject"), "dropped", "done"))
-		w.open("Crash").label(mona, "duplicate").is("done +duplicate").wasTold("@eve, we are closing this issue.")
+		w.addDropped()
+		w.save(manual.Example(w.t, "docs/tracker-rules.md", "name: reject"))
+		c := w.open("Crash").label(mona, "duplicate").is("dropped +duplicate")
+		c.wasTold("@eve, we are closing this issue.")
+		require.Equal(w.t, "not_planned", c.issue.StateReason())
 	}},
 
 	{95, "the guide closes an issue without a response", onlyIssues, "", func(w *world) {
+		w.addDropped()
 		w.saveTemplate("needs-info")
 		other := w.open("Hang")
 		c := w.open("Crash").label(mona, "needs info").is("todo +needs info")
 		w.shorten(time.Second)
-		c.reaches("done +needs info")
+		c.reaches("dropped +needs info")
+		require.Equal(w.t, "not_planned", c.issue.StateReason())
 		other.is("todo")
 	}},
 
@@ -115,7 +124,14 @@ triggers:
 // saveTemplate saves a template of the gallery for the board work.
 func (w *world) saveTemplate(name string) {
 	w.t.Helper()
-	w.save(strings.NewReplacer("board: team", "board: work", "dropped", "done").Replace(gallery.Named(name).File))
+	w.save(strings.ReplaceAll(gallery.Named(name).File, "board: team", "board: work"))
+}
+
+// addDropped gives the board work and its connection the column for abandoned work, as `connect` does.
+func (w *world) addDropped() {
+	w.t.Helper()
+	w.apply(strings.Replace(boards, "terminal: true}", "terminal: true}, {id: dropped, terminal: true}", 1))
+	w.apply(strings.Replace(w.connectionFile, "closed: done", "closed: done, not_planned: dropped", 1))
 }
 
 func labelFollowsPaths(w *world) {
@@ -131,7 +147,7 @@ func quietPullIsClosed(w *world, warning string) {
 	c.issue.Push(eve)
 	c.reaches("todo")
 	w.shorten(time.Second)
-	c.reaches("done +stale").wasTold(warning)
+	c.reaches("dropped +stale").wasTold(warning)
 	issue.is("todo")
 	draft.is("todo")
 }

@@ -86,6 +86,8 @@ type world struct {
 	// service is the address of the rule's bots, and requests are what they have received.
 	service  string
 	requests chan string
+	// connectionFile declares the connection to GitHub.
+	connectionFile string
 }
 
 const boards = `
@@ -163,7 +165,8 @@ func (w *world) newGitHub() *githubtest.GitHub {
 
 // connect lets the board work follow the repository, and waits for the import.
 func (w *world) connect(gh *githubtest.GitHub, from source, options ...string) {
-	w.apply(fmt.Sprintf(connection, gh.URL) + strings.Join(options, ""))
+	w.connectionFile = fmt.Sprintf(connection, gh.URL) + strings.Join(options, "")
+	w.apply(w.connectionFile)
 	if from == webhooks {
 		gh.Hook("octo", w.client.URL+w.path("hooks/tracker"), secret)
 	}
