@@ -163,14 +163,12 @@ func TestManual_WithoutFilesRedirectsToTheRepository(t *testing.T) {
 func TestManual_PagesForContributorsRedirectToTheRepository(t *testing.T) {
 	t.Parallel()
 	for target, file := range map[string]string{
-		"/manual/adr":                     "adr/README.md",
-		"/manual/adr/":                    "adr/README.md",
-		"/manual/adr/0003-tail":           "adr/0003-tail.md",
-		"/manual/dev":                     "dev",
-		"/manual/dev/":                    "dev",
-		"/manual/dev/testing.md":          "dev/testing.md",
-		"/manual/reference/benchmarks":    "dev/benchmarks.md",
-		"/manual/reference/benchmarks.md": "dev/benchmarks.md",
+		"/manual/adr":            "adr",
+		"/manual/adr/":           "adr",
+		"/manual/adr/0003-tail":  "adr/0003-tail.md",
+		"/manual/dev":            "dev",
+		"/manual/dev/":           "dev",
+		"/manual/dev/testing.md": "dev/testing.md",
 	} {
 		_, err := fs.Stat(docs, file)
 		require.NoError(t, err)

@@ -62,7 +62,7 @@ func cleanName(requested string) string { return path.Join(".", path.Clean("/"+r
 // Page returns the page for a path below Root, with or without ".md". A directory has its README.md, or else a
 // list of its files. The error is fs.ErrNotExist if the path names no page.
 func (m *Manual) Page(requested string) (*Page, error) {
-	name, _ := presentName(requested)
+	name := cleanName(requested)
 	for _, page := range []string{strings.TrimSuffix(name, pageExt) + pageExt, path.Join(name, indexName)} {
 		if source, err := fs.ReadFile(m.files, page); err == nil {
 			return m.render(page, source)

@@ -98,19 +98,6 @@ func TestPagesFilesAndDirectories(t *testing.T) {
 	}
 }
 
-func TestAMergedPageKeepsItsAddressAndAnchors(t *testing.T) {
-	t.Parallel()
-	for _, requested := range []string{"github-pull-requests", "github-pull-requests.md"} {
-		require.False(t, IsForContributors(requested))
-		page, err := New(docs, "dev").Page(requested)
-		require.NoError(t, err)
-		require.Equal(t, "/manual/reviews", page.Address)
-		require.Contains(t, string(page.Body), `id="link-a-pull-request-to-a-card"`)
-		require.Contains(t, string(page.Body), `id="cards-for-pull-requests"`)
-		require.Equal(t, RepositoryURL("dev", "reviews"), RepositoryURL("dev", requested))
-	}
-}
-
 func TestNothingOutsideTheManualIsFound(t *testing.T) {
 	t.Parallel()
 	m := New(docs, "dev")
