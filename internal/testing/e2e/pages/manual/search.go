@@ -12,8 +12,8 @@ import (
 func SearchWithoutScript(t *testing.T, serverURL string) {
 	t.Helper()
 	p := browser.OpenWithoutScript(t, serverURL+"/manual")
-	p.Click("nav.chapters a", "Concepts")
-	p.See("h1", "Concepts")
+	p.Click("nav.chapters a", "Glossary")
+	p.See("h1", "Glossary")
 	p.Fill("Search the manual", "How do I back up the database?")
 	p.Press("Enter")
 	p.Click(".results a", "Backup and restore")
