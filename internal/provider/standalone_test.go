@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -53,7 +54,8 @@ func TestTheRunnerDoesNotDependOnTheEngine(t *testing.T) {
 	deps, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "../runner/...").CombinedOutput()
 	require.NoError(t, err, "%s", deps)
 	require.Contains(t, string(deps), "/internal/provider/providers\n")
-	require.NotRegexp(t, `/triggerd/(pkg/trigger/engine|internal/engine/)`, string(deps))
+	// A tracker's client keeps to its rate limits with the package pace, which imports no other part of the engine.
+	require.NotRegexp(t, `/triggerd/(pkg/trigger/engine|internal/engine/)`, strings.ReplaceAll(string(deps), "/internal/engine/pace\n", "\n"))
 }
 
 const secret = "standalone-secret-0123456789abcdef"

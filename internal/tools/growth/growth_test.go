@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -17,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
+	"go.uber.org/goleak"
 
 	"github.com/triggerd/triggerd/internal/store/seal"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
@@ -30,6 +32,17 @@ import (
 
 // serveEnv has this test's binary serve a database instead: URI and name.
 const serveEnv = "BENCH_TEST_SERVE"
+
+func TestMain(m *testing.M) {
+	if at := os.Getenv(serveEnv); at != "" {
+		if err := serve(at); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		return
+	}
+	goleak.VerifyTestMain(m)
+}
 
 // serve stands in for `triggerd serve`, so that the test needs no build of the program.
 func serve(at string) error {
