@@ -31,7 +31,7 @@ linters:
     - usetesting
     - wastedassign
   settings:
-    # docs/dev/architecture.md has the layers. `$` ends a path: without it, a rule also covers the packages below.
+    # docs/dev/architecture.md has the layers. `$` ends a path: without it, an entry is a prefix.
     depguard:
       rules:
         # A layer imports only itself and the layers with lower numbers. The lower layers list what they may
@@ -115,7 +115,8 @@ linters:
             - {pkg: github.com/triggerd/triggerd/internal/web, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: that package is in a higher layer}
-            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli$, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli/, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
         layer-07-plans:
@@ -130,7 +131,8 @@ linters:
             - {pkg: github.com/triggerd/triggerd/internal/web, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: that package is in a higher layer}
-            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli$, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli/, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
         layer-08-providers:
@@ -143,7 +145,8 @@ linters:
             - {pkg: github.com/triggerd/triggerd/internal/web, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: that package is in a higher layer}
-            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli$, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli/, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
         layer-09-configuration:
@@ -154,7 +157,8 @@ linters:
             - {pkg: github.com/triggerd/triggerd/internal/web, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: that package is in a higher layer}
-            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli$, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli/, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
         layer-10-interfaces:
@@ -162,7 +166,8 @@ linters:
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: that package is in a higher layer}
-            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli$, desc: that package is in a higher layer}
+            - {pkg: github.com/triggerd/triggerd/internal/cli/, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/testing, desc: that package is in a higher layer}
             - {pkg: github.com/triggerd/triggerd/internal/tools, desc: that package is in a higher layer}
         layer-11-programs:
@@ -319,12 +324,14 @@ linters:
             - github.com/triggerd/triggerd/internal/cli/migrate
             - github.com/triggerd/triggerd/internal/cli/tracing
           deny:
-            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: groups of commands share only internal/cli/internal}
+            - {pkg: github.com/triggerd/triggerd/internal/cli$, desc: groups of commands share only internal/cli/internal}
+            - {pkg: github.com/triggerd/triggerd/internal/cli/, desc: groups of commands share only internal/cli/internal}
         below-cli:
           files: ["!**/internal/cli/**", "!**/cmd/triggerd/*.go", "!**/chaos/nomanual/*.go", "!**/internal/tools/growth/*.go", "!**/internal/testing/providertest/*_test.go"]
           list-mode: lax
           deny:
-            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: the command line is the top layer of the product}
+            - {pkg: github.com/triggerd/triggerd/internal/cli$, desc: the command line is the top layer of the product}
+            - {pkg: github.com/triggerd/triggerd/internal/cli/, desc: the command line is the top layer of the product}
         program:
           files: ["**/cmd/triggerd/*.go"]
           list-mode: strict
