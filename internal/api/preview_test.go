@@ -16,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/engine/rows"
 	"github.com/triggerd/triggerd/internal/store/seal"
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
@@ -32,6 +33,7 @@ import (
 func TestPreviewSaysWhatStarts(t *testing.T) {
 	tier.Slow(t)
 	length, seed := random.Longer(5), random.Seed(t)
+	tally := exceptions.Enforce(t)
 	seen, boards := make(map[ops.Answer]int), 0
 	defer func() {
 		if t.Failed() {
@@ -45,6 +47,7 @@ func TestPreviewSaysWhatStarts(t *testing.T) {
 		boards++
 		synctest.Test(t, func(t *testing.T) {
 			w := newPreviewed(t, rand.New(rand.NewPCG(seed, 0)), seen)
+			w.tally = tally
 			for range 25 {
 				w.change(t)
 			}
@@ -85,6 +88,7 @@ type previewed struct {
 	columns []string
 	cards   []string
 	seen    map[ops.Answer]int
+	tally   *exceptions.Tally
 }
 
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
@@ -360,7 +364,7 @@ func (w *previewed) compare(t *testing.T, cardID string, rev int64, said *ops.Pr
 		}
 		// If another launch takes all of its labels, the row's attempt races with that one's write to the card.
 		outrun := f.Why != "" && len(f.Spends) == 0 && row.Outcome == trigger.OutcomeOneShotSpent
-		require.True(t, outrun || becomes(f.Why, row), "%+v became %s %s %s\n%+v", f, row.State, row.Reason, row.Outcome, said)
+		require.True(t, w.tally.Excepts("outrunLaunch", outrun && f.Why != ops.AnswerOneShotSpent) || becomes(f.Why, row), "%+v became %s %s %s\n%+v", f, row.State, row.Reason, row.Outcome, said)
 		require.Equal(t, f.Why == "", f.Short == "")
 		if f.Why == "" {
 			require.Equal(t, len(f.Spends) > 0, row.ConsumeMarked, "%+v", f)

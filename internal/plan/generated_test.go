@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/plan"
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -23,6 +24,7 @@ import (
 // most one reaction, each sweep has its own time, and no timer ends at the time of a sweep or of another timer.
 type generator struct {
 	*rand.Rand
+	tally *exceptions.Tally
 	// hours are those that no sweep has yet, and causes the changes that have no reaction yet.
 	hours  []int
 	causes []string
@@ -41,9 +43,10 @@ func take[T any](g *generator, values *[]T) T {
 	return value
 }
 
-func newGenerator(seed uint64) *generator {
+func newGenerator(seed uint64, tally *exceptions.Tally) *generator {
 	return &generator{
-		Rand: rand.New(rand.NewPCG(seed, 0)),
+		tally: tally,
+		Rand:  rand.New(rand.NewPCG(seed, 0)),
 		// Berlin has no 02:30 on the day of the change.
 		hours: []int{0, 2, 6, 10, 14, 18},
 		causes: []string{
@@ -118,9 +121,10 @@ func (g *generator) backlog(w *world) {
 func TestA7_GeneratedPlansComeTrue(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+	tally := exceptions.Enforce(t)
 	first := random.Seed(t)
 	for n := range random.Longer(uint64(6)) {
-		t.Run(strconv.FormatUint(first+n, 10), func(t *testing.T) { virtual(t, newGenerator(first+n).play) })
+		t.Run(strconv.FormatUint(first+n, 10), func(t *testing.T) { virtual(t, newGenerator(first+n, tally).play) })
 	}
 }
 
@@ -162,6 +166,7 @@ func (g *generator) play(w *world) {
 		rules = append(rules, fmt.Sprintf("name: new-%d, %s", n, g.byTime()), fmt.Sprintf("name: react-%d, %s, %s", n, take(g, &g.causes), g.effect()))
 	}
 	p := w.plan(10, rules...)
+	g.tally.Excepts("emptyPlan", len(p.Cards) == 0)
 	w.comesTrue(p, "paused: "+paused+"\n"+strings.Join(rules, "\n"), func() {
 		w.apply(rules...)
 		if paused != "" {

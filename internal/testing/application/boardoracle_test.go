@@ -95,6 +95,7 @@ func (h *history) checkActions(events []trigger.Event) {
 			continue
 		}
 		snapshots := h.knownAt(tracker.NameOf(e.After.BoardID), e.At)
+		h.tally.Excepts("crossedBoardChange", len(snapshots) > 1)
 		holds := func(what string, under func(boardChange) bool) {
 			assert.True(h.t, slices.ContainsFunc(snapshots, under), "event %d of %s %s: %+v", e.Seq, e.Actor.Name, what, snapshots)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -34,6 +35,7 @@ type roughHistory struct {
 	newDatabase func() string
 	// disturb, if set, begins a fault that lasts for the rest of a period of work.
 	disturb func() (stop func())
+	tally   *exceptions.Tally
 }
 
 func TestSoakCopiesAgree(t *testing.T) {
@@ -43,6 +45,7 @@ func TestSoakCopiesAgree(t *testing.T) {
 }
 
 func (h *roughHistory) play() {
+	h.tally = exceptions.Enforce(h.t)
 	h.startBoth()
 	h.apply(fmt.Sprintf(baseConfig, h.appURL) + feed + rules)
 	h.work(15)
@@ -147,18 +150,18 @@ func (h *roughHistory) check(when string) {
 	h.checkCopies(h.app)
 	h.checkComments(h.app, events)
 	events = slices.DeleteFunc(events, func(e trigger.Event) bool { return !e.FromApplication() || e.Change.Version < h.repairedAt })
-	owed := withoutOvertaken(h.committed, events)
+	owed := h.withoutOvertaken(events)
 	h.checkApplied(owed, events)
 	h.t.Logf("%s: %d changes applied, %d overtaken, %d replicas started", when, len(owed), len(h.committed)-len(owed), h.started)
 }
 
 // withoutOvertaken removes the changes without an event that directly precede an import or a deletion.
-func withoutOvertaken(committed []change, events []trigger.Event) (owed []change) {
+func (h *roughHistory) withoutOvertaken(events []trigger.Event) (owed []change) {
 	overtaken := make(map[string]bool)
-	for _, c := range slices.Backward(committed) {
+	for _, c := range slices.Backward(h.committed) {
 		id := tracker.KeyedCardID(c.Key)
 		logged := slices.ContainsFunc(events, func(e trigger.Event) bool { return e.CardID == id && e.Change.Version == c.Version })
-		if logged || !overtaken[id] {
+		if !h.tally.Excepts("overtakenChange", !logged && overtaken[id]) {
 			owed = append(owed, c)
 			overtaken[id] = c.passesGaps()
 		}

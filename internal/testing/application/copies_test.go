@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -37,6 +38,7 @@ type history struct {
 	recoveries []time.Time
 	// happened has the kinds of things that the histories have covered.
 	happened *sync.Map
+	tally    *exceptions.Tally
 }
 
 // everyHistory has what the histories of any application must cover.
@@ -61,6 +63,7 @@ func playHistories(t *testing.T, triggers string, covered []string, prepare func
 	tier.Slow(t)
 	t.Parallel()
 	happened := &sync.Map{}
+	tally := exceptions.Enforce(t)
 	t.Cleanup(func() {
 		for _, what := range covered {
 			_, ok := happened.Load(what)
@@ -72,7 +75,7 @@ func playHistories(t *testing.T, triggers string, covered []string, prepare func
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			virtualOn(t, newFileStore, triggers, func(_ *testing.T, w *world) {
 				h := &history{
-					world: w, random: rand.New(rand.NewPCG(seed, 1)), happened: happened,
+					world: w, random: rand.New(rand.NewPCG(seed, 1)), happened: happened, tally: tally,
 					versions: make(map[string]int64), known: make(map[string][]knownBoard),
 				}
 				prepare(h)

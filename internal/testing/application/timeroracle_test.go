@@ -61,6 +61,7 @@ func (h *history) forOracle(events []trigger.Event) *oracle.History {
 	}
 	judged := oracle.New(timerRules)
 	judged.Recoveries = h.recoveries
+	judged.Exceptions = h.tally
 	for _, c := range h.commits {
 		e := applied[version{tracker.KeyedCardID(c.Key), c.Version}]
 		commit := oracle.Commit{At: c.at, To: c.destination(), IsActivity: !strings.HasPrefix(c.Actor, tracker.BotPrefix) && !c.passesGaps(), IsUnapplied: e == nil || c.unsent}
@@ -68,7 +69,7 @@ func (h *history) forOracle(events []trigger.Event) *oracle.History {
 			commit.IsImport = true
 			commit.ActiveAt = c.Import.ActiveAt
 		}
-		if commit.IsActivity && !commit.IsUnapplied {
+		if commit.IsActivity && !h.tally.Excepts("unappliedCommit", commit.IsUnapplied) {
 			commit.OwesLaunch = isInReview(e.After) && !isInReview(e.Before)
 		}
 		judged.Commits[c.Key] = append(judged.Commits[c.Key], commit)

@@ -125,7 +125,7 @@ func (f *Fleet) Check(t *testing.T, tenantID string, accepted func() []string, o
 		head, err = f.Store.HeadGet(t.Context(), tenantID)
 		require.NoError(t, err)
 		// One query for all: between two, a claimed row could become pending, and be in neither.
-		rows, err = f.Store.EffectList(t.Context(), trigger.EffectQuery{TenantID: tenantID, Limit: 1_000_000, Fields: []string{"state", "outcome", "key"}})
+		rows, err = f.Store.EffectList(t.Context(), trigger.EffectQuery{TenantID: tenantID, Limit: 1_000_000, Fields: []string{"state", "outcome", "key", "card_id"}})
 		require.NoError(t, err)
 		live := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.State.Live() || row.State == trigger.StateRunning })
 		left = fmt.Sprintf("cards with events that are not in the log: %v; %d of %d events are matched", pending, head.Cursor, head.Seq)
@@ -144,6 +144,7 @@ func (f *Fleet) Check(t *testing.T, tenantID string, accepted func() []string, o
 	for i := range rows {
 		keys[rows[i].ID] = rows[i].BaseKey()
 	}
+	deleted := make(map[string]bool)
 	last := make(map[string]*tracker.Snapshot) // of each card
 	for i := range events {
 		e := &events[i]
@@ -156,12 +157,15 @@ func (f *Fleet) Check(t *testing.T, tenantID string, accepted func() []string, o
 			require.Equal(t, before, e.Before, "event %d: each change of a card is on top of the latest one", e.Seq)
 			last[e.After.Incarnation] = new(*e.After)
 		}
+		if e.Kind == tracker.KindDeleted {
+			deleted[e.CardID] = true
+		}
 		for _, id := range owed(e) {
 			surplus[cmp.Or(keys[id], id)]--
 		}
 	}
 	for _, row := range rows {
-		if row.Outcome == trigger.OutcomeCardGone && surplus[row.BaseKey()] < 0 {
+		if row.Outcome == trigger.OutcomeCardGone && deleted[row.CardID] && surplus[row.BaseKey()] < 0 {
 			surplus[row.BaseKey()]++
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/store/storeports"
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -173,7 +174,7 @@ func (w *world) unmarked() string {
 
 // tell runs a story with a cut in it, and returns the commands of the first replica. It reports whether
 // the command to cut has come.
-func tell(t *testing.T, p *place, s *story, c cut) (commands map[string]int, hit bool) {
+func tell(t *testing.T, p *place, s *story, c cut, tally *exceptions.Tally) (commands map[string]int, hit bool) {
 	t.Helper()
 	defer p.clear(t)
 	w := &world{t: t, store: p.store, bots: &bots{requests: make(map[string]int)}}
@@ -252,6 +253,7 @@ func tell(t *testing.T, p *place, s *story, c cut) (commands map[string]int, hit
 	if problems = append(problems, w.verify(s)...); len(problems) > 0 {
 		t.Errorf("%s\nfirst replica:\n%s\nsecond replica:\n%s", strings.Join(problems, "\n"), first.log, second.log)
 	}
+	tally.Excepts("unsentInDoubt", w.arrived() > len(w.bots.accepted()))
 	return commands, hit
 }
 
@@ -303,6 +305,7 @@ func TestMain(m *testing.M) {
 func TestCuts(t *testing.T) {
 	tier.Needs(t, "MongoDB")
 	only, all := os.LookupEnv(cutsEnv)
+	tally := exceptions.Enforce(t)
 	type job struct {
 		*story
 		cut
@@ -320,7 +323,7 @@ func TestCuts(t *testing.T) {
 				t.Parallel()
 				p := <-places
 				defer func() { places <- p }()
-				counts[i], _ = tell(t, p, &stories[i], cut{})
+				counts[i], _ = tell(t, p, &stories[i], cut{}, tally)
 				if stories[i].name == moveStory.name && storeports.Chains(p.store) != nil {
 					require.Contains(t, counts[i], statement+"insert board_events", "the move was not chained")
 				}
@@ -354,7 +357,7 @@ func TestCuts(t *testing.T) {
 				t.Parallel()
 				p := <-places
 				defer func() { places <- p }()
-				if _, hit := tell(t, p, j.story, j.cut); hit {
+				if _, hit := tell(t, p, j.story, j.cut, tally); hit {
 					hits.Add(1)
 				}
 				if t.Failed() {

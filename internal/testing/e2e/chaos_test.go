@@ -18,6 +18,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/store/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -86,8 +87,9 @@ func TestChaos(t *testing.T) {
 	everyone.resume()
 	c.decide(t)
 	events := c.fleet.Check(t, "acme", c.accepted, c.owed(t))
-	journal.check(t, events)
-	c.checkMessages(t)
+	tally := exceptions.Enforce(t)
+	journal.check(t, events, tally)
+	c.checkDeletions(t, tally)
 	t.Logf("%d actions, %d events, %d launches; all was done after %s", len(journal.entries), len(events), len(c.accepted()), time.Since(began).Round(time.Millisecond))
 }
 
@@ -214,14 +216,17 @@ func (c *chaosTest) owed(t *testing.T) func(e *trigger.Event) (keys []string) {
 	}
 }
 
-// checkMessages requires that no deletion has ended a launch of greet, which is a message, unless the card was an issue's.
-func (c *chaosTest) checkMessages(t *testing.T) {
+// checkDeletions counts the launches that a deletion has ended. Those include none of greet, which is a message, unless
+// the card was an issue's.
+func (c *chaosTest) checkDeletions(t *testing.T, tally *exceptions.Tally) {
 	t.Helper()
 	fields := []string{"id", "subscription_id", "outcome", "event.after.title", "event.after.external"}
 	rows, err := c.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: "acme", Limit: 1_000_000, Fields: fields})
 	require.NoError(t, err)
 	for i := range rows {
-		if row := &rows[i]; tracker.NameOf(row.SubscriptionID) == "greet" && row.Event.After.External == nil {
+		row := &rows[i]
+		tally.Excepts("deletedBeforeLaunch", row.Outcome == trigger.OutcomeCardGone)
+		if tracker.NameOf(row.SubscriptionID) == "greet" && row.Event.After.External == nil {
 			require.NotEqual(t, trigger.OutcomeCardGone, row.Outcome, row.ID)
 		}
 	}

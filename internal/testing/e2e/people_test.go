@@ -18,6 +18,7 @@ import (
 
 	api "github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/provider/githubsync"
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -314,7 +315,7 @@ func (j *journal) end(e *entry, status int, rev int64) {
 
 // check compares the actions with the log: what was answered is there once, what was refused is not,
 // and whatever else was done is there once at most.
-func (j *journal) check(t *testing.T, events []trigger.Event) {
+func (j *journal) check(t *testing.T, events []trigger.Event, tally *exceptions.Tally) {
 	t.Helper()
 	type rev struct {
 		card string
@@ -338,7 +339,8 @@ func (j *journal) check(t *testing.T, events []trigger.Event) {
 		own := made[e.trace]
 		require.LessOrEqual(t, len(own), 1, "twice in the log: %s", e)
 		switch {
-		case e.card == "" || e.status == 0: // no change of a card, or nobody knows
+		case tally.Excepts("unansweredRequest", e.status == 0):
+		case e.card == "": // no change of a card
 		case e.What == "delete":
 			require.Equal(t, 1, deleted[e.card], "deletions in the log: %s", e)
 		case e.status >= http.StatusBadRequest:

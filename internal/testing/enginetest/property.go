@@ -2,6 +2,7 @@ package enginetest
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 	"pgregory.net/rapid"
 
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -48,6 +50,7 @@ func Property(t *testing.T, open func(t *testing.T) trigger.Store, p PropertyPar
 		store = open(t)
 	}
 	runs, injected := 0, 0
+	tally := exceptions.Enforce(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		runs++
 		var err error
@@ -62,6 +65,10 @@ func Property(t *testing.T, open func(t *testing.T) trigger.Store, p PropertyPar
 			rt.Fatal(err)
 		}
 		injected += w.injected
+		for _, c := range w.ledger.calls {
+			hasResult := c.answered && (c.err == nil || errors.Is(c.err, tracker.ErrNotFound))
+			tally.Excepts("unansweredCall", !hasResult)
+		}
 	})
 	if injected == 0 {
 		t.Errorf("no fault was injected in %d runs", runs)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/store/chain"
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -58,11 +59,15 @@ func TestSimulation_Chains(t *testing.T) {
 	t.Parallel()
 	const writes = 4
 	cuts := &chainCuts{sent: make(map[string]int), hit: make(map[string]bool)}
+	tally := exceptions.Enforce(t)
 	first := random.Seed(t)
 	least := random.Longer(uint64(8))
 	for seed := first; seed < first+least || len(cuts.hit) < writes*len(chainFaults); seed++ {
 		require.Less(t, seed, first+least+200, "only these faults were injected: %v", cuts.hit)
-		_, err := simulate(t, calmHistory(seed), func(s *simulation) { s.chains = cuts })
+		_, err := simulate(t, calmHistory(seed), func(s *simulation) {
+			s.chains = cuts
+			s.tally = tally
+		})
 		require.NoError(t, err, "history %d", seed)
 	}
 	t.Logf("chains, by their last write: %v", cuts.sent)

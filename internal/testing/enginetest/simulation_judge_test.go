@@ -73,6 +73,7 @@ func (s *simulation) judgeLaunches(events []trigger.Event) error {
 		if why := s.unjustified(row, settings[settingOf(row)]); why != "" {
 			return fmt.Errorf("%s: %s is %s %s %s", why, row.ID, row.State, row.Outcome, row.Reason)
 		}
+		s.countExcuse(row)
 		if err := s.judgeLeave(row); err != nil {
 			return err
 		}
@@ -85,8 +86,11 @@ func (s *simulation) judgeLaunches(events []trigger.Event) error {
 	}
 	for _, id := range simSubIDs {
 		sub, err := s.store.Store.Subscriptions().Get(s.store.ctx, Tenant, id)
-		if err != nil || s.disabled[id] {
+		if err != nil {
 			return err
+		}
+		if s.tally.Excepts("disabledTrigger", s.disabled[id]) {
+			continue
 		}
 		for i := range events {
 			e := &events[i]
@@ -96,6 +100,14 @@ func (s *simulation) judgeLaunches(events []trigger.Event) error {
 		}
 	}
 	return nil
+}
+
+// countExcuse counts the reasons for which unjustified accepts a row that may have done nothing.
+func (s *simulation) countExcuse(row *trigger.Effect) {
+	isIdle := row.State == trigger.StateDone && !row.Outcome.Launched() && !row.Outcome.Applied()
+	s.tally.Excepts("rowInDoubt", row.State == trigger.StateReconcile)
+	s.tally.Excepts("discardedRow", row.State == trigger.StateDiscarded)
+	s.tally.Excepts("endedRow", isIdle)
 }
 
 // settingOf names the setting of the one-shot label that the row's event saw.

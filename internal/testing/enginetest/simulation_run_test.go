@@ -13,6 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -42,6 +43,8 @@ type simulation struct {
 	said     []string       // what the steps did
 	// disabled and discarded have the subscriptions to which people have done that.
 	disabled, discarded map[string]bool
+	// tally, if set, counts the exceptions of the judge.
+	tally *exceptions.Tally
 	// pull is the pull request of simPullCard on its forge.
 	pull tracker.PullFeedback
 	simHistory

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -120,9 +121,10 @@ func TestSimulation(t *testing.T) {
 	var injected, repeated, missed int64
 	done := make(map[string]bool)
 	outcomes := make(map[trigger.Outcome]int)
+	tally := exceptions.Enforce(t)
 	for seed := first; seed < first+histories; seed++ {
 		h := drawHistory(seed)
-		s, err := simulate(t, h)
+		s, err := simulate(t, h, func(s *simulation) { s.tally = tally })
 		if err != nil {
 			h, broken := shrink(t, h, err)
 			s, _ := simulate(t, h)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
@@ -147,6 +148,7 @@ func (h *history) step(t *testing.T, discards bool) {
 func TestStorm_NothingIsLost(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+	tally := exceptions.Enforce(t)
 	first := random.Seed(t)
 	for seed := first; seed < first+random.Longer(uint64(tier.Count(60, 300))); seed++ {
 		h := newHistory(t, seed)
@@ -168,7 +170,7 @@ func TestStorm_NothingIsLost(t *testing.T) {
 		for seq := int64(1); seq <= h.events; seq++ {
 			i := slices.IndexFunc(rows, func(e trigger.Effect) bool { return e.EventSeq == seq })
 			require.GreaterOrEqual(t, i, 0, "seed %d: event %d has no row\n%v", seed, seq, h.said)
-			if seq > h.givenUp {
+			if !tally.Excepts("mayBeDiscarded", seq <= h.givenUp) {
 				require.Equal(t, trigger.StatePending, rows[i].State, "seed %d: event %d, given up to %d\n%v", seed, seq, h.givenUp, h.said)
 			}
 		}

@@ -6,6 +6,8 @@ package oracle
 import (
 	"fmt"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 )
 
 // Exception is a documented reason why triggerd may miss a commit.
@@ -48,8 +50,10 @@ type History struct {
 	Recoveries []time.Time
 	// LookLasts, if set, is the age from which a timer knows a commit in any case.
 	LookLasts time.Duration
-	// Counts has what the oracle has checked, and the exceptions that it has granted.
+	// Counts has what the oracle has checked.
 	Counts map[string]int
+	// Exceptions, if set, counts the exceptions that the oracle has granted.
+	Exceptions *exceptions.Tally
 
 	timers map[string]Timer
 	fired  map[cardTimer]*firedTimer

@@ -61,26 +61,19 @@ func (h *History) JudgeMoves(launches map[string]int) error {
 func (h *History) judgeMovesOf(key string, launches int) error {
 	commits := h.Commits[key]
 	var moves, excused int
-	var excuse Exception
 	for i, c := range commits {
 		if !c.OwesLaunch {
 			continue
 		}
 		commits[i].OwesLaunch = false
 		moves++
-		if c.Excuse != "" {
-			excuse = c.Excuse
+		if h.Exceptions.Excepts("moveMayBeLost", c.Excuse != "") {
 			excused++
 		}
 	}
 	h.Counts["moves"] += moves
-	if excused > 0 {
-		h.Counts[string(excuse)+": moves that may be lost"] += excused
-		h.Counts[string(excuse)+": lost moves"] += max(moves-launches, 0)
-	}
-	if h.repeatable[key] > 0 {
-		h.Counts["restore: moves that may fire again"] += h.repeatable[key]
-		h.Counts["restore: moves that fired again"] += max(launches-moves, 0)
+	for i := range launches {
+		h.Exceptions.Excepts("repeatedMove", i >= moves)
 	}
 	switch {
 	case launches < moves-excused:

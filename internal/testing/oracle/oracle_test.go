@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 )
 
 const key = "T-1"
@@ -81,6 +83,7 @@ func TestATimerCountsFromTheImportThatDiscardsItsCardsLeaving(t *testing.T) {
 func TestARestoreLetsATimerRepeatOnce(t *testing.T) {
 	t.Parallel()
 	h := historyOf()
+	h.Exceptions = exceptions.New()
 	f := Firing{Timer: "for", Key: key, At: at(10)}
 	require.ErrorContains(t, h.JudgeRest(at(10), "for"), "has not fired")
 	require.NoError(t, h.JudgeFiring(f))
@@ -92,7 +95,7 @@ func TestARestoreLetsATimerRepeatOnce(t *testing.T) {
 	h.Restored(nil)
 	h.Repaired()
 	require.ErrorContains(t, h.JudgeFiring(f), "fired already")
-	require.Equal(t, 1, h.Counts["restore: timers that fired again"])
+	require.Contains(t, h.Exceptions.Shares(), "exception repeatedTimer: applied in 1 of 5 checks")
 }
 
 // The card is in done at the backup, and enters todo at second 100, after the restore.

@@ -84,9 +84,9 @@ func (h *History) judgeQuietCard(name, key string) error {
 	h.Counts["quiet cards"]++
 	last := periods[len(periods)-1]
 	firedAt := h.firedTimer(name, key).last
-	if excuse := commits[last.first].Excuse; excuse != "" && firedAt.Before(last.from.Add(timer.Delay)) {
-		h.Counts[string(excuse)+": timers that did not start again"]++
-		if excuse == LostByRestore && h.firedForLostPeriod(name, key, last) {
+	mayBeMissed := commits[last.first].Excuse != ""
+	if h.Exceptions.Excepts("timerNotRestarted", mayBeMissed && firedAt.Before(last.from.Add(timer.Delay))) {
+		if h.firedForLostPeriod(name, key, last) {
 			return nil
 		}
 		last = continuedPeriod(periods, commits)

@@ -46,17 +46,34 @@ func (h *History) firedTimer(timer, key string) *firedTimer {
 	return h.fired[name]
 }
 
+// course is how a timer has come to fire, with the exceptions that this needs.
+type course struct {
+	// due is the timer's last deadline.
+	due time.Time
+	// isCrossed is set if the card has left or was active between the timer's look and its firing.
+	isCrossed bool
+	// hasLeftUnseen is set if the card has left by a commit that triggerd never applied, and has returned.
+	hasLeftUnseen bool
+	// isRepeat and isEarly are set if only a restore explains the firing.
+	isRepeat, isEarly bool
+}
+
 // JudgeFiring requires that a timer has not fired for a card that had left its state, or was active, before the timer was
 // due, or before the timer must have looked at the application's database.
 func (h *History) JudgeFiring(f Firing) error {
 	h.Counts[f.Timer]++
 	h.firedTimer(f.Timer, f.Key).last = f.At
+	var found course
 	var err error
 	if f.Trace != nil {
-		_, err = h.follow(f, f.Trace.Started, f.Trace.DueAt)
+		found, err = h.follow(f, f.Trace.Started, f.Trace.DueAt)
 	} else {
-		err = h.findStart(f)
+		found, err = h.findStart(f)
 	}
+	h.Exceptions.Excepts("crossedTimer", found.isCrossed)
+	h.Exceptions.Excepts("unseenLeaving", found.hasLeftUnseen)
+	h.Exceptions.Excepts("repeatedTimer", found.isRepeat)
+	h.Exceptions.Excepts("earlyTimer", found.isEarly)
 	if err != nil {
 		return fmt.Errorf("%s has fired at %s for the card %s, although %w: %v", f.Timer, f.At.Format("15:04:05.000"), f.Key, err, h.Commits[f.Key])
 	}
@@ -76,8 +93,8 @@ func (h *History) lookFrom(firedAt time.Time) (from time.Time) {
 	return from
 }
 
-// follow plays the commits from an index against a timer that was due at a time. It returns the timer's last deadline.
-func (h *History) follow(f Firing, next int, due time.Time) (time.Time, error) {
+// follow plays the commits from an index against a timer that was due at a time.
+func (h *History) follow(f Firing, next int, due time.Time) (found course, _ error) {
 	timer := h.timers[f.Timer]
 	commits := h.Commits[f.Key]
 	lookFrom := h.lookFrom(f.At)
@@ -94,26 +111,31 @@ func (h *History) follow(f Firing, next int, due time.Time) (time.Time, error) {
 		}
 		wasDue := !c.At.Before(due)
 		if wasDue && !c.At.Before(lookFrom) {
+			found.isCrossed = slices.ContainsFunc(commits[i:], func(c Commit) bool {
+				return c.At.Before(f.At) && (timer.endedBy(c) || timer.postponedBy(c))
+			})
 			break
 		}
 		// A due timer ends when its card leaves, unless triggerd never got that commit, and finds the card back.
 		isMissed := c.IsUnapplied || c.Excuse != ""
 		isBack := wasDue && isMissed && h.isBackAfter(f, i)
 		left = timer.endedBy(c) && !isBack
+		found.hasLeftUnseen = found.hasLeftUnseen || timer.endedBy(c)
 		if left && !isDiscarded {
-			return due, fmt.Errorf("the card had left with %v", c)
+			return course{}, fmt.Errorf("the card had left with %v", c)
 		}
 		if later := c.At.Add(timer.Delay); timer.postponedBy(c) && later.After(due) {
 			due = later
 		}
 	}
 	if left {
-		return due, errors.New("the card had not returned")
+		return course{}, errors.New("the card had not returned")
 	}
 	if f.At.Before(due) {
-		return due, fmt.Errorf("it was due at %s", due.Format("15:04:05.000"))
+		return course{}, fmt.Errorf("it was due at %s", due.Format("15:04:05.000"))
 	}
-	return due, nil
+	found.due = due
+	return found, nil
 }
 
 // isBackAfter reports whether a firing has found its card in the timer's state again after the commit with an index.
@@ -127,41 +149,38 @@ func (h *History) isBackAfter(f Firing, index int) bool {
 
 // findStart requires a period of its own for a firing without a trace. No exception lets a timer act on a card that was
 // not in its state at any moment when the timer can have looked.
-func (h *History) findStart(f Firing) error {
+func (h *History) findStart(f Firing) (course, error) {
 	timer := h.timers[f.Timer]
 	lookFrom := h.lookFrom(f.At)
 	periods := slices.DeleteFunc(timer.periods(h.Commits[f.Key]), func(p period) bool { return p.from.After(f.At) })
 	if !slices.ContainsFunc(periods, func(p period) bool { return p.lastsUntil(lookFrom) }) {
-		return errors.New("the card had left")
+		return course{}, errors.New("the card had left")
 	}
 	fired := h.firedTimer(f.Timer, f.Key)
 	var isRepeat bool
 	var early error
 	for _, p := range periods {
-		due, err := h.follow(f, p.first+1, p.from.Add(timer.Delay))
+		found, err := h.follow(f, p.first+1, p.from.Add(timer.Delay))
 		switch {
 		case err != nil:
 			early = err
-		case slices.ContainsFunc(fired.deadlines, due.Equal):
+		case slices.ContainsFunc(fired.deadlines, found.due.Equal):
 			isRepeat = true
 		default:
-			fired.deadlines = append(fired.deadlines, due)
-			return nil
+			fired.deadlines = append(fired.deadlines, found.due)
+			return found, nil
 		}
 	}
-	missed := h.missedBefore(f)
 	switch {
 	case isRepeat && fired.mayRepeat:
 		fired.mayRepeat = false
-		h.Counts["restore: timers that fired again"]++
-	case missed != "":
-		h.Counts[string(missed)+": early timers"]++
+		return course{isRepeat: true}, nil
+	case h.missedBefore(f) != "":
+		return course{isEarly: true}, nil
 	case isRepeat:
-		return errors.New("it had fired already")
-	default:
-		return early
+		return course{}, errors.New("it had fired already")
 	}
-	return nil
+	return course{}, early
 }
 
 // missedBefore returns the excuse of a commit that would have restarted a timer. A restore excuses no idle timer, because

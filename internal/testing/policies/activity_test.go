@@ -58,7 +58,7 @@ func (o *oracle) checkPauses(name string) {
 	firings := o.firingsOf(name)
 	for _, m := range o.activity(0, o.end) {
 		deadline := m.at + pauseAfter + o.lag + o.work
-		interrupted := len(o.requests(m.at+1, deadline)) > 0
+		interrupted := excepts("interruptedPause", len(o.requests(m.at+1, deadline)) > 0)
 		fired := slices.ContainsFunc(firings, func(f firing) bool { return f.at >= m.at+wait && f.at <= deadline })
 		o.expect(fired || interrupted, name+" missed a pause", "after %s", m.at)
 	}

@@ -182,7 +182,7 @@ func (r *chainRun) requireRestored(before, after *ending, undone time.Time) {
 	for _, c := range after.changes {
 		reopened = reopened || (c.before[closed] && !c.after[closed] && !before.state[closed])
 	}
-	if inDoubt || reopened {
+	if excepts("commentInDoubt", inDoubt) || reopened {
 		corrections = 1
 	}
 	require.Equal(t, corrections, strings.Count(texts, correctionText), "the corrections: %s", story)

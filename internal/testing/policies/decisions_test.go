@@ -8,7 +8,8 @@ import (
 // This file says which parts of a deed an action may leave out, because the issue has changed since its cause.
 
 // decidedSince reports whether a member may have changed a fact between a firing's cause and its end.
-func (o *oracle) decidedSince(f firing, fact string) bool {
+func (o *oracle) decidedSince(f firing, fact string) (applies bool) {
+	defer countException("decidedSince", &applies)
 	from := f.storedAt - o.lag
 	comment := slices.IndexFunc(o.moments, func(m moment) bool { return f.text != "" && m.text == f.text })
 	return slices.ContainsFunc(changesOf(fact, o.between(from-time.Second, f.at)), func(m moment) bool {

@@ -18,6 +18,8 @@ type deed struct {
 	comment string
 	// bot gets a launch whose body contains message.
 	bot, message string
+	// holdsOutsiders is set if an outsider's event or text may hold the firing.
+	holdsOutsiders bool
 }
 
 // on returns the facts of an issue after the deed.
@@ -45,6 +47,10 @@ func (o *oracle) checkDeeds(deeds map[string]deed) {
 		o.expect(modelled || !m.action || o.withdrawsAnsweredWarning(&m), "a trigger without a model acted", "%q at %s", m.by, m.at)
 	}
 	for name, d := range deeds {
+		for _, f := range o.firingsOf(name) {
+			mayBeHeld := d.holdsOutsiders && excepts("heldForOutsider", f.held)
+			o.expect(!f.held || mayBeHeld, name+" was held", "at %s", f.at)
+		}
 		done := slices.DeleteFunc(o.firingsOf(name), func(f firing) bool { return f.held })
 		for _, f := range done {
 			o.checkDeed(f, d)
@@ -56,6 +62,9 @@ func (o *oracle) checkDeeds(deeds map[string]deed) {
 
 // checkDeed expects a firing to make its change and no other, first on the card and then on the tracker.
 func (o *oracle) checkDeed(f firing, d deed) {
+	if d.move != "" {
+		countException("skippedMove", &f.moveSkipped)
+	}
 	if f.moveSkipped {
 		o.expect(o.movedSince(f), f.trigger+" skipped its move without a reason", "at %s", f.at)
 		d.move = ""

@@ -278,7 +278,7 @@ func (r *gapRun) hasNews(item *taleItem, launched time.Time) bool {
 	switch {
 	case r.plan.loss.endsWithImport():
 		since = r.recovered.Truncate(time.Second) // as the trackers' times are
-	case r.plan.loss == rulePaused && r.recovered.After(since):
+	case excepts("followsResume", r.plan.loss == rulePaused && r.recovered.After(since)):
 		return true // a held action is applied
 	}
 	return slices.ContainsFunc(r.acted[item], func(at time.Time) bool { return !at.Before(since) && !at.After(launched) })

@@ -182,6 +182,7 @@ func (h *history) written(action *moment) []string {
 		movedBack := e.seq > action.seq && e.before[closed] == action.after[closed] && e.after[closed] == action.before[closed]
 		return movedBack && !personMoved(action.at, e.at)
 	})
+	countException("yieldedMove", &yielded)
 	return slices.DeleteFunc(action.changed(), func(fact string) bool { return yielded && (fact == closed || fact == dropped) })
 }
 
@@ -221,7 +222,7 @@ func (h *history) occasions(c condition) []period {
 	all := slices.DeleteFunc(h.periods(c), func(p period) bool { return !p.holds })
 	for _, m := range h.moments {
 		listed := slices.ContainsFunc(all, func(p period) bool { return p.from == m.at })
-		if m.action && !c(m.before) && c(m.after) && !listed {
+		if m.action && !c(m.before) && c(m.after) && excepts("trueOnlyOnCard", !listed) {
 			all = append(all, period{from: m.at, to: m.at, holds: true})
 		}
 	}

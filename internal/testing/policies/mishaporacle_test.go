@@ -71,7 +71,7 @@ func (e *ending) judge() []harm {
 			e.judgeWrite(c, e.changes[:n])
 		}
 	}
-	if e.card == nil {
+	if excepts("closedWithoutCard", e.card == nil) {
 		e.harmIf(!e.state[closed], "an open issue has no card")
 		return e.harms
 	}
@@ -123,6 +123,7 @@ func (e *ending) isDuring(moment time.Time, kinds ...incidentKind) bool {
 // judgeClose ignores what people did after triggerd's last look.
 func (e *ending) judgeClose(c issueChange, past issuePast) {
 	seen := past.until(c.at.Add(-e.run.times.crossing))
+	excepts("crossedClose", slices.ContainsFunc(past[len(seen):], issueChange.isActivity))
 	quietSince := c.at.Add(trackerPrecision - e.run.drill.closingIdle(e.run.times))
 	e.harmIf(len(seen) > 0 && e.protects(seen[len(seen)-1].after), "a protected issue was closed")
 	e.harmIf(seen.latest(issueChange.isActivity).After(quietSince), "closed despite recent activity")
@@ -137,20 +138,23 @@ func (e *ending) judgeClose(c issueChange, past issuePast) {
 // protects reports whether an issue is pinned. If its card never had the old name, the issue reveals no rename.
 func (e *ending) protects(f facts) bool {
 	knewOldName := slices.ContainsFunc(e.events, func(event trigger.Event) bool { return snapshotFacts(event.After)["pinned"] })
-	return f["pinned"] || (f[newNameOf("pinned")] && knewOldName)
+	isRenamed := f[newNameOf("pinned")]
+	unseen := excepts("unseenRename", isRenamed && !knewOldName)
+	return f["pinned"] || (isRenamed && !unseen)
 }
 
 func (e *ending) judgeDifferences() {
-	for _, fact := range boardFacts(e.card.Snapshot()).differences(e.state) {
-		if e.mayDiffer(fact) {
-			continue
-		}
+	differences := boardFacts(e.card.Snapshot()).differences(e.state)
+	excepts("mayDiffer", slices.ContainsFunc(differences, e.mayDiffer))
+	differences = slices.DeleteFunc(differences, e.mayDiffer)
+	excepts("reportedDifference", len(differences) > 0)
+	for _, fact := range differences {
 		changesFact := func(event trigger.Event) bool { return boardFacts(event.Before)[fact] != boardFacts(event.After)[fact] }
 		e.harmIf(!slices.ContainsFunc(e.unwrittenEvents(), changesFact), "card and issue differ silently in "+fact)
 	}
 	onCard := strings.Join(e.run.cardComments(e.card.ID), " ")
 	for _, text := range []string{warningText, unresolvedText} {
-		if strings.Count(onCard, text) > issuePast(e.changes).count(posting(text)) {
+		if excepts("unwrittenComment", strings.Count(onCard, text) > issuePast(e.changes).count(posting(text))) {
 			e.harmIf(len(e.unwrittenEvents()) == 0, "a rule's comment is silently missing")
 		}
 	}
@@ -169,11 +173,11 @@ func (e *ending) mayDiffer(fact string) bool {
 // judgeProgress requires that the rules have done their work, unless a failed write awaits a person.
 func (e *ending) judgeProgress() {
 	wasRetried := len(e.acts) == 0
-	if len(e.failedWrites()) > 0 && !wasRetried {
+	if excepts("awaitsRetry", len(e.failedWrites()) > 0 && !wasRetried) {
 		return
 	}
 	all := issuePast(e.changes)
-	mayStayOpen := e.state["pinned"] || e.run.drill.has(pinnedRenamed) // the rename pauses the rules
+	mayStayOpen := e.state["pinned"] || excepts("pausedByRename", e.run.drill.has(pinnedRenamed)) // the rename pauses the rules
 	e.harmIf(!e.state[closed] && !mayStayOpen, "a quiet issue stays open")
 	e.harmIf(e.run.drill.archives && slices.Contains([]string{"done", "dropped"}, e.card.ColumnID), "a finished card is not archived")
 
@@ -182,20 +186,21 @@ func (e *ending) judgeProgress() {
 	e.harmIf(closedByRule && !e.state[dropped], "a stale issue counts as completed")
 
 	seemedDeleted := e.run.drill.has(issueNotFound) && e.title == e.run.issues[0].title
-	if seemedDeleted {
+	if excepts("seemedDeleted", seemedDeleted) {
 		return // its changes may arrive by an import or a repair, which fire nothing
 	}
 	answers := all.count(func(c issueChange) bool { return c.isReply() && c.before["needs info"] && !c.before[closed] })
-	e.harmIf(answers > 0 && !e.state["attention"] && !e.replyArrivedWithinSwap(), "a reply fired no rule")
+	e.harmIf(answers > 0 && !e.replyArrivedWithinSwap() && !e.state["attention"], "a reply fired no rule")
 	// On Gitea, a person's close counts as not planned if a rule's close has already written its status label.
 	closedAsDropped := lastClose.Equal(all.latest(adding(dropped)))
-	endsUnresolved := e.state[closed] && !closedAsDropped && lastClose.Equal(all.latest(issueChange.isUnresolvedClose))
+	endsUnresolved := e.state[closed] && lastClose.Equal(all.latest(issueChange.isUnresolvedClose)) && !excepts("closedAsDropped", closedAsDropped)
 	e.harmIf(endsUnresolved && all.count(posting(unresolvedText)) == 0, "an unresolved close fired no rule")
 }
 
 // replyArrivedWithinSwap reports whether an outage has delayed a reply's webhook until a person had removed the label
 // that its rule requires, and has delayed that of the replacing label even longer. The action is then skipped (A4).
-func (e *ending) replyArrivedWithinSwap() bool {
+func (e *ending) replyArrivedWithinSwap() (applies bool) {
+	defer countException("replyArrivedWithinSwap", &applies)
 	removal := slices.IndexFunc(e.events, func(event trigger.Event) bool {
 		return event.ByPerson() && slices.Contains(event.Removed, "needs info")
 	})

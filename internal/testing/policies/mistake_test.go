@@ -66,7 +66,7 @@ func (s *stage) playMistake(players []*player, mistake string) (restored int) {
 	for _, p := range players {
 		id := events[slices.IndexFunc(events, func(e trigger.Event) bool { return e.After != nil && strings.HasPrefix(e.After.Title, p.title) })].CardID
 		p.checkWithdrawals(events, earlier)
-		if slices.Contains(swept, id) && !slices.Contains(byOthers, id) {
+		if slices.Contains(swept, id) && !excepts("changedByPolicy", slices.Contains(byOthers, id)) {
 			require.Equal(s.t, began[p], s.cardFacts(id), "the card %q after %s", p.title, rule)
 			require.Equal(s.t, began[p], p.read(), "the issue %q after %s", p.title, rule)
 			restored++

@@ -77,10 +77,11 @@ func (o *oracle) checkReplies(name string, d deed, fires func(*moment, facts) bo
 			}
 			return matters && (o.unordered(&m, &c) || o.traceless(&m))
 		})
+		countException("crossedComment", &open)
 		times := len(slices.DeleteFunc(o.firingsOf(name), func(f firing) bool { return f.text != c.text }))
 		o.expect(times <= 1, name+" fired twice", "for %q", c.text)
 		o.expect(open || want || times == 0, name+" fired for a comment that did not match", "%q on %s", c.text, c.before)
-		open = open || o.guardEnded(&c, d, fires) || o.doneForAnother(name, &c)
+		open = open || (want && excepts("guardEnded", o.guardEnded(&c, d, fires))) || o.doneForAnother(name, &c)
 		o.expect(open || !want || times > 0, name+" missed a comment", "%q on %s", c.text, c.before)
 	}
 }
@@ -92,7 +93,7 @@ const siblingWait = 200 * time.Millisecond
 func (o *oracle) checkGreeting(name string, holds condition) {
 	due := o.reportedBy(&o.moments[0]) + siblingWait
 	open := slices.ContainsFunc(o.between(0, due), func(m moment) bool { return !m.action && !holds(m.after) })
-	open = open || o.passedByLaterAction(name, holds, due)
+	open = excepts("endedBeforeGreeting", open) || o.passedByLaterAction(name, holds, due)
 	times := len(o.firingsOf(name))
 	o.expect(times == 1 || (open && times == 0), name+" must fire once for a new issue", "it fired %d times", times)
 }
@@ -113,7 +114,8 @@ func (o *oracle) checkEdges(name string, holds condition) {
 		fired := slices.ContainsFunc(firings, func(f firing) bool { return f.at >= lastFalse && f.at <= p.from+reach })
 		unseen := len(changesOf(closed, o.between(p.from, p.from))) > 0 && o.closedAgainUnseen(p.from)
 		overwritten := o.lostCrossing(holds, p.from+reach)
-		o.expect(fired || !lasted || unseen || overwritten, name+" missed a change", "at %s", p.from)
+		brief := excepts("briefState", !lasted)
+		o.expect(fired || brief || unseen || overwritten, name+" missed a change", "at %s", p.from)
 	}
 	unexplained := firings
 	for _, p := range o.occasions(holds) {
@@ -170,7 +172,7 @@ func (o *oracle) checkStateActions(name string, holds condition) {
 func (o *oracle) activity(from, to time.Duration) []moment {
 	return slices.DeleteFunc(o.between(from, to), func(m moment) bool {
 		lasting := func(fact string) bool { return len(changesOf(fact, o.between(m.at-o.lag, m.at+o.lag))) == 1 }
-		return m.action || o.editedBeforeCard(&m) || (m.verb == "" && !slices.ContainsFunc(m.changed(), lasting))
+		return m.action || o.editedBeforeCard(&m) || excepts("changedAgain", m.verb == "" && !slices.ContainsFunc(m.changed(), lasting))
 	})
 }
 
@@ -182,7 +184,8 @@ func changesOf(fact string, moments []moment) []moment {
 const editTime = 5 * time.Second
 
 // continuesByHand reports whether a person has changed another label or assignee within 15 seconds, as a tracker rounds them.
-func continuesByHand(first, next *moment) bool {
+func continuesByHand(first, next *moment) (applies bool) {
+	defer countException("continuesByHand", &applies)
 	setsValues := next.verb == "" && !slices.Contains(next.changed(), "closed")
 	return setsValues && next.by == first.by && next.at-first.at < 16*time.Second
 }
@@ -268,6 +271,8 @@ func (o *oracle) checkWarningsStay() {
 		raced := i > 1 && changes[i-2].at >= warning.at-o.lag // the card may have had an earlier warning
 		// If the card began with the warning, an earlier comment sees the warning too.
 		misordered := removal.cause.text != "" && o.beganCard(&warning)
+		countException("followsEarlierWarning", &raced)
+		countException("beganWithWarning", &misordered)
 		foundLate := o.onlyHistoryAnswers(&warning, removal.at)
 		o.expect(caused || raced || misordered || foundLate, "stale-clear removed a warning without activity", "at %s", removal.at)
 	}

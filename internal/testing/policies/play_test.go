@@ -230,7 +230,7 @@ func (p *player) collectEvent(h *history, e *trigger.Event, byRow map[string]fir
 
 func hasFired(row *trigger.Effect) bool {
 	if row.State == trigger.StateHeld {
-		return slices.Contains([]trigger.Reason{trigger.ReasonOutsider, trigger.ReasonOutsiderEdit, trigger.ReasonCardLimit}, row.Reason)
+		return row.Reason == trigger.ReasonOutsider || row.Reason == trigger.ReasonOutsiderEdit
 	}
 	return slices.Contains([]trigger.Outcome{trigger.OutcomeApplied, trigger.OutcomeMoveSkipped, trigger.OutcomeUnchanged, trigger.OutcomeLaunched, trigger.OutcomeSucceeded}, row.Outcome)
 }

@@ -106,7 +106,7 @@ var templates = &policy{
 	},
 	deeds: map[string]deed{
 		"urgent":      {bot: "slack", message: "Urgent: Crash"},
-		"approved":    {move: "ready"},
+		"approved":    {move: "ready", holdsOutsiders: true},
 		"crashes":     {add: []string{"bug"}},
 		"take-turns":  {rota: []string{"@mona", "@writer"}},
 		"review":      {add: []string{"@writer"}, comment: " have tests and docs?"},
@@ -114,7 +114,7 @@ var templates = &policy{
 		"stale":       {add: []string{"stale"}, comment: "Inactive for 60 days. Reply within a week to keep it open."},
 		"stale-clear": {remove: []string{"stale"}},
 		"stale-close": {move: "dropped"},
-		"deploy":      {bot: "deploy"},
+		"deploy":      {bot: "deploy", holdsOutsiders: true},
 
 		"needs-info-edited":   {remove: []string{"needs info"}},
 		"needs-info-late":     {move: "todo"},

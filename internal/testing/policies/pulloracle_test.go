@@ -129,7 +129,7 @@ func (h *pullHistory) judgeCloses() {
 			continue
 		}
 		closes++
-		reopenedSoon := i+1 < len(h.acts) && h.acts[i+1].at-a.at <= h.lag
+		reopenedSoon := excepts("reopenedSoon", i+1 < len(h.acts) && h.acts[i+1].at-a.at <= h.lag)
 		h.expect(reopenedSoon || h.isUndone(a) || h.firedSoonAfter("closed", a.at), "a close has no event", a.at)
 	}
 	h.expect(len(h.firings["closed"]) <= closes, "more events than closes", h.firings["closed"])

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/store/archive"
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/oracle"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
@@ -76,6 +77,7 @@ func TestE11_RandomHistories(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	var happened sync.Map
+	tally := exceptions.Enforce(t)
 	t.Cleanup(func() {
 		for _, what := range everyRun {
 			_, ok := happened.Load(what)
@@ -89,7 +91,7 @@ func TestE11_RandomHistories(t *testing.T) {
 				h := &history{world: w, random: rand.New(rand.NewPCG(seed, 1)), pausesAtRestore: seed%2 == 0, differing: make(map[string]time.Time)}
 				h.hasBulk = seed%2 == 0
 				h.restartsAtFailover = seed/2%2 == 0
-				h.play()
+				h.play(tally)
 				for _, what := range slices.Sorted(maps.Keys(h.Counts)) {
 					t.Logf("%4d  %s", h.Counts[what], what)
 					if h.Counts[what] > 0 {
@@ -101,7 +103,7 @@ func TestE11_RandomHistories(t *testing.T) {
 	}
 }
 
-func (h *history) play() {
+func (h *history) play(tally *exceptions.Tally) {
 	h.openStore(h.newPath())
 	h.useStore(h.file)
 	h.start("replica-0")
@@ -115,6 +117,7 @@ func (h *history) play() {
 		"finish": {HoldsIn: oracle.In(team.Review), Delay: finishAfter},
 	})
 	h.LookLasts = lookLasts
+	h.Exceptions = tally
 	for _, key := range team.Cards {
 		h.Commits[key] = []oracle.Commit{{To: team.Todo}}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/testing/exceptions"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -23,19 +24,20 @@ import (
 // none has fired more often than it was set. So it is with the statuses of a project.
 func TestCardsEndAsGitHubHasThem(t *testing.T) {
 	t.Parallel()
+	tally := exceptions.Enforce(t)
 	first := random.Seed(t)
 	for n := range random.Longer(uint64(30)) {
 		seed := first + n
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Parallel()
-			(&story{world: newWorld(t, newMem()), Rand: rand.New(rand.NewPCG(seed, 0)), set: map[string][]time.Time{}}).tell(1+int(seed%60)/3, seed%4 == 3)
+			(&story{world: newWorld(t, newMem()), Rand: rand.New(rand.NewPCG(seed, 0)), set: map[string][]time.Time{}, tally: tally}).tell(1+int(seed%60)/3, seed%4 == 3)
 		})
 		if seed%2 == 0 {
 			continue
 		}
 		t.Run(fmt.Sprint(seed, " on a project"), func(t *testing.T) {
 			t.Parallel()
-			s := &story{world: newWorld(t, newMem()), Rand: rand.New(rand.NewPCG(seed, 1)), set: map[string][]time.Time{}}
+			s := &story{world: newWorld(t, newMem()), Rand: rand.New(rand.NewPCG(seed, 1)), set: map[string][]time.Time{}, tally: tally}
 			s.project = s.Project("octo", "Plan", "Todo", "Ready", "Doing")
 			s.tell(1+int(seed%60)/3, false)
 		})
@@ -48,6 +50,7 @@ type story struct {
 	*rand.Rand
 	project *githubtest.Project // nil if the board has none
 	process *process
+	tally   *exceptions.Tally
 	issues  []*githubtest.Issue
 	late    []*githubtest.Delivery // webhooks that may still come
 	set     map[string][]time.Time // when each label was set, by "#1 bug", and each status, by "#1 → ready"
@@ -109,6 +112,8 @@ func (s *story) tell(steps int, hasty bool) {
 		n, err := strconv.Atoi(number[1:])
 		require.NoError(s.t, err)
 		if slices.Contains(s.issues[n-1].Labels(), name) || s.project != nil && name == "→ "+strings.ToLower(s.project.Status(s.issues[n-1])) {
+			hasFired := slices.ContainsFunc(fired[label], func(at time.Time) bool { return !at.Before(times[len(times)-1]) })
+			s.tally.Excepts("shownByMove", !hasFired)
 			seen := slices.Concat(fired[label], shown[label])
 			require.NotEmpty(s.t, seen, label)
 			require.False(s.t, slices.MaxFunc(seen, time.Time.Compare).Before(times[len(times)-1]), label)

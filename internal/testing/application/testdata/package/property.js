@@ -190,6 +190,10 @@ run(async () => {
       for (let index = 0; index < Number(process.env.HISTORIES); index++) await play(tasks, `${process.env.SEED} ${index}`, count);
       console.log(JSON.stringify(counts));
       assert.ok(counts.arrived > 0 && counts.bypassed > 0);
+      // This is a bound as in the package exceptions. In a sample, 10 of 94 values were excused.
+      const { arrived, refused = 0, replaced = 0, undelivered = 0 } = counts;
+      const excused = replaced + undelivered;
+      assert.ok(excused <= 40 + 0.3 * (arrived + refused + excused), "too many values are excused");
     },
   };
 });
