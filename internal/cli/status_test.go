@@ -153,7 +153,7 @@ func TestOtherSealKey(t *testing.T) {
 	r := command(t, "serve", "--data", data, "--listen", "127.0.0.1:0", "--seal-key-file", key)
 	require.Equal(t, exit.Failed, r.code)
 	require.Contains(t, r.err, "the secret was sealed with another key")
-	require.Contains(t, r.err, "Copy triggerd.db.key from beside the original file")
+	require.Contains(t, r.err, "copy triggerd.db.key from beside the original file")
 	r = command(t, "status", "--data", data, "--seal-key-file", key)
 	require.Equal(t, exit.Troubles, r.code)
 	require.Regexp(t, `✗ acme: \d secrets of bots and connections can't be decrypted: the secret was sealed with another\s+key`, r.out)

@@ -9,7 +9,7 @@
 //   - Tracker has a Client for the server: a Reader, an Inventory, a Writer, and optionally a PullReader. It sends its requests through Conn.
 //   - Forge has a Publisher for the runner and for `triggerd init`, which detect it by its ForgeInfo.
 //
-// The runner imports this package and each provider's, so none of them may import the engine.
+// The runner imports this package and each provider's, so they import no part of the engine but pace.
 // internal/testing/providertest is the conformance suite.
 //
 // The room also has each tracker's client, and its sync. The room is in layer 8 of docs/dev/architecture.md. Its

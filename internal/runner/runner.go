@@ -1,8 +1,8 @@
 // Package runner executes the launches of a pull bot on this machine. It runs an agent or a script for each,
 // optionally in a git worktree, or forwards it to a local server.
 //
-// The room is in layer 11 of docs/dev/architecture.md. Its packages may import pkg/botkit, client, the providers'
-// publishers and the layers below the engine.
+// The room is in layer 11 of docs/dev/architecture.md. It knows the server only by its API, so its packages may
+// import the layers up to provider, apart from the engine.
 package runner
 
 import (

@@ -154,8 +154,9 @@ func (s *Sealer) Open(owner string, sealed trigger.Sealed) ([]byte, error) {
 		return nil, fmt.Errorf("the secret of %s must be replaced with `apply`, `edit` or `rotate`: %w (%s)", owner, ErrKeyLost, keyID)
 	}
 	if i < 0 {
-		return nil, fmt.Errorf("%w: it needs key %s, and this process has key %s. Copy triggerd.db.key from beside the original file, or add that key to %s (%s). "+
-			"If it is lost, add %s there instead, after a space", ErrOtherKey, keyID, s.KeyID(), KeyEnv, keyFileFlag, lostPrefix+keyID)
+		return nil, fmt.Errorf("%w: it needs key %s, and this process has key %s. Add that key to %s (%s). "+
+			"For the embedded store, copy triggerd.db.key from beside the original file. If the key is lost, add %s to the keys instead, after a space",
+			ErrOtherKey, keyID, s.KeyID(), KeyEnv, keyFileFlag, lostPrefix+keyID)
 	}
 	ciphertext, err := base64.StdEncoding.DecodeString(text)
 	// The decoder ignores line breaks and unused bits. The comparison accepts only

@@ -10,7 +10,7 @@ import (
 )
 
 // A custom event finds its card on arrival, but the action that creates the card may still be queued. So
-// each link has a line (see internal/rows/lines.go), in which the rows that create a card with the link stand. An event
+// each link has a line (see internal/engine/rows/lines.go), in which the rows that create a card with the link stand. An event
 // that names the link joins it as a row of KindEvent. When that is the first, it looks for the card again,
 // and fires the triggers that depend on it (E8, one card for a link).
 
