@@ -194,7 +194,7 @@ func TestLogsDoc(t *testing.T) {
 		}
 	}
 	var calls []logCall
-	for _, dir := range []string{"../../cmd", "../../pkg", ".."} {
+	for _, dir := range []string{"../../cmd", "../../pkg", "../../internal"} {
 		require.NoError(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 			if err == nil && strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go") && !strings.HasSuffix(path, ".gen.go") {
 				calls = append(calls, logCalls(t, path, nil)...)
