@@ -137,7 +137,7 @@ func (x *application) edited(ctx context.Context, card *tracker.Card) (*tracker.
 	if c.RemoveDue {
 		edit.Due = new("")
 	}
-	edit = board.WithOneAssignee(edit, card)
+	edit = withRoom(board.WithOneAssignee(edit, card), card, c.State)
 	_, err = board.WithGroups(edit).Apply(card)
 	switch {
 	case len(card.Labels) > tracker.LabelsMax:
