@@ -7,6 +7,7 @@ SHELL := /bin/bash
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS = -X main.version=$(VERSION)
 
+RUFF_VERSION := 0.16.9
 LINTER_VERSION := 2.15.0
 LINTER := bin/golangci-lint-$(LINTER_VERSION)/bin/golangci-lint
 
@@ -194,6 +195,11 @@ lint-client: ## Lint the npm package in clients/node and the page of the kanban 
 	@scripts/install-tools npm && scripts/install-client-packages
 	cd clients/node && npm run --silent lint
 	cd docs/examples/kanban/page && ../../../../clients/node/node_modules/.bin/biome check --error-on-warnings --config-path ../../../../clients/node .
+
+.PHONY: lint-python
+lint-python: ## Lint the benchmark in internal/tools/wide, and check its format
+	tools=$$(scripts/install-conda ruff=$(RUFF_VERSION)) && \
+		"$$tools/ruff" check --no-cache internal/tools/wide && "$$tools/ruff" format --no-cache --diff internal/tools/wide
 
 .PHONY: conditions
 conditions: ## The part of lint that rejects && mixed with || without parentheses, in lines added after 0.4.0

@@ -3,7 +3,10 @@
 `make bench PARTS=wide` runs it. The header of scripts/bench lists its variables, and docs/dev/benchmarks.md has the method.
 The table goes to standard output, and the progress to standard error.
 """
-import json, os, sys
+
+import json
+import os
+import sys
 
 from features import FEATURES
 from postgres import on_postgres
@@ -14,6 +17,7 @@ from world import DATA, World, results, say
 def table(scales):
     def cell(row, key, form="{:,}"):
         return " / ".join(form.format(row[s][key]) if s in row else "-" for s in scales)
+
     print(f"Each cell has scale {' / scale '.join(map(str, scales))}.\n")
     print("| Feature | CPU ms | Growth | Of that, database | Wall ms | Commands | Documents | Peak MiB | Note |\n" + "|---" * 9 + "|")
     for name, row in results.items():
@@ -34,6 +38,7 @@ def main():
         except (RuntimeError, TimeoutError, OSError) as e:
             say(name, "could not be run:", e)
             broken.append(name)
+
     broken = []
     for scale in scales:
         if set(chosen) & set(FEATURES):

@@ -1,5 +1,10 @@
 """The features on MongoDB. Each function adds its rows to the table."""
-import json, os, time, urllib.parse
+
+import json
+import os
+import pathlib
+import time
+import urllib.parse
 
 from form import Form
 from seed import board, calm, card, provision, seed_tenants, send, settle, tenant
@@ -28,10 +33,12 @@ def commands(w, feature, *lines, **how):
         w.read(f"{feature}: `{line}`", lambda: w.cli(*line.split(), **{"ok": (0, 1, 2, 3), **how}))
 
 
-DRAFTS = {"ordinary": {"on": {"board": "main", "to": "done"}, "do": {"add_labels": ["l1"]}},
-          "for": {"on": {"board": "main", "to": "doing"}, "for": "3d", "do": {"add_labels": ["l2"]}},
-          "idle": {"on": {"board": "main", "to": "todo"}, "idle": "14d", "do": {"add_labels": ["l3"]}},
-          "sweep": {"on": {"board": "main", "schedule": "0 9 * * 1"}, "if": {"columns": ["done"]}, "do": {"add_labels": ["l4"]}}}
+DRAFTS = {
+    "ordinary": {"on": {"board": "main", "to": "done"}, "do": {"add_labels": ["l1"]}},
+    "for": {"on": {"board": "main", "to": "doing"}, "for": "3d", "do": {"add_labels": ["l2"]}},
+    "idle": {"on": {"board": "main", "to": "todo"}, "idle": "14d", "do": {"add_labels": ["l3"]}},
+    "sweep": {"on": {"board": "main", "schedule": "0 9 * * 1"}, "if": {"columns": ["done"]}, "do": {"add_labels": ["l4"]}},
+}
 
 
 @feature
@@ -45,7 +52,10 @@ def save(w):
         w.measure(f"save: {kind}, API", lambda: w.api("subscriptions", {"name": "m-" + kind, **spec}, token=w.member))
         if kind in ("for", "idle"):
             w.measure(f"save: {kind}, its timers start", lambda: (until(lambda: w.api(f"effects?limit=1&subscription=m-{kind}")["items"], "a timer"), calm(w)))
-        w.measure(f"save: {kind}, delete", lambda: (w.api("subscriptions/m-" + kind, method="DELETE", token=w.member, If_Match="*"), settle(w) if kind in ("for", "idle") else 0))
+        w.measure(
+            f"save: {kind}, delete",
+            lambda: (w.api("subscriptions/m-" + kind, method="DELETE", token=w.member, If_Match="*"), settle(w) if kind in ("for", "idle") else 0),
+        )
 
 
 @feature
@@ -57,11 +67,12 @@ def editor(w):
         form = Form(w.page("triggers/" + name, w.member)).fields(**changed)
         if kind != "new":
             pages(w, "editor", "member", (f"open {kind}", "triggers/" + name))
-        w.read(f"editor: form {kind}", lambda: w.page(f"triggers/{name}/preview", w.member, form + [("live", "1")]))
-        w.read(f"editor: forecast {kind}", lambda: w.page(f"triggers/{name}/preview", w.member, form + [("live", "1"), ("forecast", "1")]))
+        w.read(f"editor: form {kind}", lambda: w.page(f"triggers/{name}/preview", w.member, [*form, ("live", "1")]))
+        w.read(f"editor: forecast {kind}", lambda: w.page(f"triggers/{name}/preview", w.member, [*form, ("live", "1"), ("forecast", "1")]))
         if kind != "new" and ONLY.search(f"editor: Save {kind}"):
             w.measure(f"editor: Save {kind}", lambda: save_form(w, name, form))
             settle(w)
+    pages(w, "editor", "member", ("Upcoming below idle", "triggers/m-8?upcoming&live=1"))
     pages(w, "editor", "member", ("question before switching off", "triggers/m-8/disable"), ("question before a run for all", "triggers/m-0/run-all"))
 
 
@@ -77,24 +88,34 @@ def save_form(w, name, form):
 @feature
 def limited(w):
     """The editor's round trips for a customer who has runs_per_month, as the guide recommends. Look at the wall time."""
+
     def limit(**limits):
         w.api("/v1/tenants/big")
         w.api("/v1/tenants/big", {"member_limits": limits}, "PUT", If_Match=w.headers["ETag"])
+
     w.stop()
     w.up()  # forgets the time that earlier forecasts have used
     limit(runs_per_month=10000)
-    form = Form(w.page("triggers/m-0", w.member)).fields() + [("live", "1"), ("add", "if.labels_none")]
+    form = [*Form(w.page("triggers/m-0", w.member)).fields(), ("live", "1"), ("add", "if.labels_none")]
     for nth in "first", "second":
         w.measure(f"limited: {nth} form", lambda: w.page("triggers/m-0/preview", w.member, form))
-        w.measure(f"limited: {nth} forecast", lambda: w.page("triggers/m-0/preview", w.member, form + [("forecast", "1")]))
+        w.measure(f"limited: {nth} forecast", lambda: w.page("triggers/m-0/preview", w.member, [*form, ("forecast", "1")]))
     limit()
     w.stop()
     w.up()
 
 
+def link_session(w, tenant):
+    """Accepts a link from the application. Each call of such a session also checks the member's access to the boards."""
+    code = w.api("/v1/tokens", {"name": "u1", "tenant": tenant, "role": "member", "invitation": True, "ttl": "5m", "session_ttl": "1h"})
+    return w.api("/v1/invitation/accept", {}, token=code["token"])["token"]
+
+
 @feature
 def triggers(w):
     pages(w, "triggers", "member", ("member's list", "triggers"))
+    session = link_session(w, "big")
+    w.read("triggers: member's list after a link", lambda: w.page("triggers", session))
     pages(w, "triggers", "operator", ("operator's list", "triggers"), ("the feed's page", "triggers/sync"))
     calls(w, "triggers", ("API list", "subscriptions?limit=100"))
     commands(w, "triggers", "triggers ls --tenant big", "triggers show m-tell --tenant big", "triggers log --tenant big", ok=(0,))
@@ -102,10 +123,29 @@ def triggers(w):
 
 @feature
 def history(w):
-    pages(w, "history", "member", ("member's page", "runs"), ("by trigger", "runs?trigger=m-tell"), ("by quiet trigger", "runs?trigger=m-1"),
-          ("by card", "runs?card=NW-7"), ("by words", "runs?card=no+such+words"), ("failed", "runs?state=failed"), ("done", "runs?state=done"))
-    pages(w, "history", "operator", ("operator's page", "runs"), ("by quiet bot", "runs?bot=notify&state=failed"), ("Overview", "overview"),
-          ("Needs attention", "attention"), ("Bots", "bots"), ("a bot", "bots/app"))
+    pages(
+        w,
+        "history",
+        "member",
+        ("member's page", "runs"),
+        ("by trigger", "runs?trigger=m-tell"),
+        ("by quiet trigger", "runs?trigger=m-1"),
+        ("by card", "runs?card=NW-7"),
+        ("by words", "runs?card=no+such+words"),
+        ("failed", "runs?state=failed"),
+        ("done", "runs?state=done"),
+    )
+    pages(
+        w,
+        "history",
+        "operator",
+        ("operator's page", "runs"),
+        ("by quiet bot", "runs?bot=notify&state=failed"),
+        ("Overview", "overview"),
+        ("Needs attention", "attention"),
+        ("Bots", "bots"),
+        ("a bot", "bots/app"),
+    )
     commands(w, "history", "launches ls --tenant big", "runs ls --tenant big", "stats --tenant big", ok=(0,))
 
 
@@ -130,14 +170,16 @@ def boards(w):
     calls(w, "boards", ("API search", "cards?text=no+such+words"), ("API by label", "cards?label=l3&limit=20"))
     w.measure("boards: a new person", lambda: w.api("board-changes", board("main", 50 * w.scale, int(time.time()), 1)))
     version = w.api("cards/key:T-1")["version"]
-    w.measure("boards: 20 moves and their launches", lambda: ([w.api("card-changes", {"key": "T-1", "version": version + 1 + i, "actor": "u1", "move": COLUMNS[i % 2]})
-                                                               for i in range(20)], settle(w)))
+    w.measure(
+        "boards: 20 moves and their launches",
+        lambda: ([w.api("card-changes", {"key": "T-1", "version": version + 1 + i, "actor": "u1", "move": COLUMNS[i % 2]}) for i in range(20)], settle(w)),
+    )
 
 
 @feature
 def apply(w):
     w.read("apply: provision the large tenant again", lambda: provision(w, tenant("big")))
-    w.read("apply: `export`", lambda: open(DIR + "/export.yaml", "w").write(w.cli("export", "--tenant", "big")))
+    w.read("apply: `export`", lambda: pathlib.Path(DIR, "export.yaml").write_text(w.cli("export", "--tenant", "big")))
     with open(DIR + "/one.yaml", "w") as f:
         json.dump({"triggers": [{"name": "one", **DRAFTS["ordinary"]}]}, f)
     commands(w, "apply", "apply --dry-run export.yaml --tenant big", ok=(0,))
@@ -163,6 +205,7 @@ def sweep(w):
     def undo(path, query=""):
         while more := w.api(f"subscriptions/m-label/{path}{query}", {}, token=w.member).get("next"):
             query = "?continue=" + urllib.parse.quote(more)
+
     w.measure("sweep: preview its undo", lambda: undo("undo/dry-run"))
     w.measure("sweep: undo", lambda: (undo("undo"), settle(w)))
     pages(w, "sweep", "member", ("preview an undo of nothing", "triggers/m-1/undo"))
@@ -183,14 +226,19 @@ def cause(w):
 def retry(w):
     """A twentieth of the cards have a failed launch."""
     w.api("bots", {"name": "hook", "url": BOT + "/broken"})
-    w.api("subscriptions", {"name": "hook", "on": {"board": "main", "schedule": "0 9 1 1 *"}, "if": {"columns": ["blocked"]}, "when": "size(card.title) % 2 == 0", "bot": "hook"})
+    w.api(
+        "subscriptions",
+        {"name": "hook", "on": {"board": "main", "schedule": "0 9 1 1 *"}, "if": {"columns": ["blocked"]}, "when": "size(card.title) % 2 == 0", "bot": "hook"},
+    )
     w.api("subscriptions/hook/run", {"all": True})
     until(lambda: w.api("effects?limit=1&subscription=hook")["items"], "the sweep")
     until(lambda: settle(w) or not w.api("progress").get("items"), "the sweep")
     pages(w, "retry", "operator", ("Needs attention", "attention"))
     pages(w, "retry", "member", ("member's list of triggers", "triggers"))
     Bot.broken = False
-    w.measure("retry: `launches retry --all --yes`", lambda: (w.cli(*"launches retry --all --state failed --yes --tenant big".split()), settle(w)))
+    w.measure(
+        "retry: `launches retry --all --yes`", lambda: (w.cli(*["launches", "retry", "--all", "--state", "failed", "--yes", "--tenant", "big"]), settle(w))
+    )
     Bot.broken = True
 
 
@@ -200,12 +248,7 @@ def fleet(w):
     time.sleep(5)
     w.measure("fleet: idle for five seconds", lambda: time.sleep(5))
     w.measure("fleet: provision a tenant", lambda: provision(w, tenant("new")))
-
-    def link():
-        code = w.api("/v1/tokens", {"name": "u1", "tenant": "new", "role": "member", "invitation": True, "ttl": "5m", "session_ttl": "1h"})
-        session = w.api("/v1/invitation/accept", {}, token=code["token"])
-        w.page("/w/new/triggers", session["token"])
-    w.measure("fleet: its first link and page", link)
+    w.measure("fleet: its first link and page", lambda: w.page("/w/new/triggers", link_session(w, "new")))
     pages(w, "fleet", "operator", ("Tenants page", "/workspaces"))
     calls(w, "fleet", ("causes", "/v1/effects/failures"), ("usage", "usage"), ("member-problems", "member-problems"))
     commands(w, "fleet", "version", "tenants ls", "status --tenant big", "status --fleet")

@@ -1,4 +1,5 @@
 """The fields of a page's form."""
+
 from html.parser import HTMLParser
 
 

@@ -1,5 +1,13 @@
 """The features of an application on PostgreSQL."""
-import atexit, os, pathlib, shutil, signal, subprocess, time, urllib.parse
+
+import atexit
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import time
+import urllib.parse
 
 from features import pages
 from form import Form
@@ -65,7 +73,7 @@ def on_postgres(scale):
     until(lambda: "ready to accept connections" in pathlib.Path(DIR, f"postgres{scale}.log").read_text(), "PostgreSQL", 60)
 
     def sql(text):
-        p = subprocess.run(["psql", url, "-XqAt", "-v", "ON_ERROR_STOP=1"], input=text, env=ENV, capture_output=True, text=True)
+        p = subprocess.run(["psql", url, "-XqAt", "-v", "ON_ERROR_STOP=1"], input=text, env=ENV, capture_output=True, text=True, check=False)
         if p.returncode:
             raise RuntimeError(p.stderr)
         return p.stdout.strip()
@@ -95,8 +103,12 @@ def on_postgres(scale):
         """Opens a link as a browser does, and returns the session's token."""
         address = urllib.parse.urlsplit(sql("select triggerd.link('big', 'u1', name => 'Big')"))
         fields = Form(w.page(address.path + "?" + address.query, "none")).fields()
-        _, headers, _ = w.http("POST", address.path, urllib.parse.urlencode(fields), {
-            "Content-Type": "application/x-www-form-urlencoded", "Origin": f"http://{address.netloc}", "Sec-Fetch-Site": "same-origin"})
+        _, headers, _ = w.http(
+            "POST",
+            address.path,
+            urllib.parse.urlencode(fields),
+            {"Content-Type": "application/x-www-form-urlencoded", "Origin": f"http://{address.netloc}", "Sec-Fetch-Site": "same-origin"},
+        )
         return next(c for c in headers.get_all("Set-Cookie", []) if c.startswith("triggerd=")).split(";")[0].removeprefix("triggerd=")
 
     def first_link():
@@ -108,9 +120,14 @@ def on_postgres(scale):
     def results(name, rule, cards):
         w.api("subscriptions", {"name": name, "on": {"board": "main", "to": "blocked"}, **rule}, token=w.member)
         handled.clear()
-        w.measure(f"SQL: handler, {name[2:]} for {cards} cards", lambda: (
-            write(f"update task set list_id = 'blocked' where id in (select id from task where list_id = 'review' order by id limit {cards})"),
-            until(lambda: len(handled) >= cards, "the handler"), settle(w)))
+        w.measure(
+            f"SQL: handler, {name[2:]} for {cards} cards",
+            lambda: (
+                write(f"update task set list_id = 'blocked' where id in (select id from task where list_id = 'review' order by id limit {cards})"),
+                until(lambda: len(handled) >= cards, "the handler"),
+                settle(w),
+            ),
+        )
         w.api("subscriptions/" + name, method="DELETE", token=w.member, If_Match="*")
 
     handled, Bot.handler = [], handle
@@ -123,8 +140,11 @@ def on_postgres(scale):
     w.read("SQL: `member_problems`", lambda: sql("select * from triggerd.member_problems('big')"))
     results("m-results", {"do": {"comment": "Blocked."}}, 50)
     results("m-actions", {"bot": "archive"}, 50)
-    for title, text in [("move a card", "update task set list_id = 'done' where id = 1"), ("a new person", f"insert into member values ('big', 'u{50 * scale}')"),
-                        ("rename a list", "update list set name = 'Next' where id = 'todo'")]:
+    for title, text in [
+        ("move a card", "update task set list_id = 'done' where id = 1"),
+        ("a new person", f"insert into member values ('big', 'u{50 * scale}')"),
+        ("rename a list", "update list set name = 'Next' where id = 'todo'"),
+    ]:
         w.measure(f"SQL: {title}, until applied", lambda: write(text))
     w.measure("SQL: `doctor`", lambda: w.cli("doctor", "--application-postgres", url, ok=(0, 1, 2, 3)))
     for i in range(20 * scale - 2):

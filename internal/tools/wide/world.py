@@ -1,6 +1,20 @@
 """One replica with its store and its bots, and the measuring of its work."""
-import atexit, base64, http.client, http.server, json, os, re, shutil, signal
-import subprocess, sys, tempfile, threading, time, urllib.parse
+
+import atexit
+import base64
+import http.client
+import http.server
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import urllib.parse
 
 import pymongo
 
@@ -14,7 +28,7 @@ PORT = int(os.environ.get("PORT", "21600"))
 KEY = base64.b64encode(b"only for the benchmark's own data"[:32]).decode()
 ENV = {"PATH": os.environ["PATH"], "HOME": DIR, "SECRET": "whsec_" + KEY, "TRIGGERD_SEAL_KEY": KEY}
 COLUMNS = ["backlog", "todo", "doing", "review", "blocked", "done"]
-WORDS = "login invoice export mobile search crash report billing upload calendar sync theme email webhook import".split()
+WORDS = ["login", "invoice", "export", "mobile", "search", "crash", "report", "billing", "upload", "calendar", "sync", "theme", "email", "webhook", "import"]
 started, results = [], {}
 
 
@@ -64,6 +78,7 @@ def peak(process):
 
 class Bot(http.server.BaseHTTPRequestHandler):
     """Accepts each launch, but rejects those for /broken while Bot.broken is set."""
+
     protocol_version, broken = "HTTP/1.1", True
     # handler, if set, is the application's route. It gets the bodies for /handler.
     handler = None
@@ -115,14 +130,33 @@ class World:
         def token():
             with open(f"{DIR}/{self.name}.log") as log:
                 return re.search(r"trg_[\w-]{20,}", log.read() if embedded else self.cli("tokens", "create", "app", "--role", "admin", direct=True))
+
         self.admin = self.admin or until(token, "the token", 30)[0]
 
     def start_mongod(self):
         is_new = not os.path.exists(f"{DIR}/{self.name}")
         os.makedirs(f"{DIR}/{self.name}", exist_ok=True)
-        self.mongod = start([os.environ.get("MONGOD", "mongod"), "--dbpath", self.name, "--port", str(PORT), "--bind_ip", "127.0.0.1", "--nounixsocket",
-                             "--replSet", "rs", "--wiredTigerCacheSizeGB", "1.5", "--setParameter", "diagnosticDataCollectionEnabled=false",
-                             "--setParameter", "shutdownTimeoutMillisForSignaledShutdown=100"], self.name + ".mongod.log")
+        self.mongod = start(
+            [
+                os.environ.get("MONGOD", "mongod"),
+                "--dbpath",
+                self.name,
+                "--port",
+                str(PORT),
+                "--bind_ip",
+                "127.0.0.1",
+                "--nounixsocket",
+                "--replSet",
+                "rs",
+                "--wiredTigerCacheSizeGB",
+                "1.5",
+                "--setParameter",
+                "diagnosticDataCollectionEnabled=false",
+                "--setParameter",
+                "shutdownTimeoutMillisForSignaledShutdown=100",
+            ],
+            self.name + ".mongod.log",
+        )
         until(lambda: self.mongod.poll() is not None or self.mongod_listens(), "MongoDB")
         if self.mongod.poll() is not None:
             sys.exit(f"MongoDB did not start. Is port {PORT} free?")
@@ -149,8 +183,23 @@ class World:
         self.up()
 
     def up(self):
-        self.server = start([BIN, "serve", "--listen", f"127.0.0.1:{self.port}", "--debug-listen", f"127.0.0.1:{self.debug}", "--bot-networks", "127.0.0.1/32",
-                             "--member-networks", "127.0.0.1/32", *self.flags], self.name + ".log", {**ENV, **self.store})
+        self.server = start(
+            [
+                BIN,
+                "serve",
+                "--listen",
+                f"127.0.0.1:{self.port}",
+                "--debug-listen",
+                f"127.0.0.1:{self.debug}",
+                "--bot-networks",
+                "127.0.0.1/32",
+                "--member-networks",
+                "127.0.0.1/32",
+                *self.flags,
+            ],
+            self.name + ".log",
+            {**ENV, **self.store},
+        )
 
         def ready():
             if self.server.poll() is not None:
@@ -159,6 +208,7 @@ class World:
                 return self.http("GET", "/readyz")[0] == 200
             except OSError:
                 return False
+
         until(ready, "the server", step=0.03)
 
     def stop(self):
@@ -170,10 +220,10 @@ class World:
             p.kill()
             p.wait()
 
-    def http(self, method, path, body=None, headers={}):
+    def http(self, method, path, body=None, headers=None):
         c = http.client.HTTPConnection("127.0.0.1", self.port, timeout=180)
         try:
-            c.request(method, path, body, headers)
+            c.request(method, path, body, headers or {})
             r = c.getresponse()
             text = r.read().decode()
             self.bytes = getattr(self, "bytes", 0) + len(text)
@@ -183,10 +233,12 @@ class World:
 
     def api(self, path, body=None, method=None, token=None, **headers):
         """A path without a leading slash is below the large tenant."""
-        status, self.headers, text = self.http(method or ("GET" if body is None else "POST"), path if path[0] == "/" else "/v1/tenants/big/" + path,
-                                               None if body is None else json.dumps(body),
-                                               {"Authorization": "Bearer " + (token or self.admin), "Content-Type": "application/json",
-                                                **{k.replace("_", "-"): v for k, v in headers.items()}})
+        status, self.headers, text = self.http(
+            method or ("GET" if body is None else "POST"),
+            path if path[0] == "/" else "/v1/tenants/big/" + path,
+            None if body is None else json.dumps(body),
+            {"Authorization": "Bearer " + (token or self.admin), "Content-Type": "application/json", **{k.replace("_", "-"): v for k, v in headers.items()}},
+        )
         if status >= 300:
             raise RuntimeError(f"{status} {text[:400]}")
         return json.loads(text) if text[:1] in ("{", "[") else text
@@ -245,9 +297,19 @@ class World:
             except (RuntimeError, TimeoutError, OSError) as e:
                 note = Note("FAILED " + " ".join(str(e).split()))
             t, s, d = (time.time() - t) * 1000, cpu(self.server) - (s if server is self.server else 0), self.db_cpu() - d
-            commands, documents, keys = (b - a for a, b in zip(before, self.counters()))
-            got = dict(wall=round(t), cpu=round(s + d + self.cli_cpu), server=round(s + self.cli_cpu), db=round(d), commands=commands, documents=documents, keys=keys,
-                       peak=self.cli_peak if self.cli_cpu > s else peak(self.server), kb=self.bytes // 1024, note=note if isinstance(note, Note) else "")
+            commands, documents, keys = (b - a for a, b in zip(before, self.counters(), strict=True))
+            got = {
+                "wall": round(t),
+                "cpu": round(s + d + self.cli_cpu),
+                "server": round(s + self.cli_cpu),
+                "db": round(d),
+                "commands": commands,
+                "documents": documents,
+                "keys": keys,
+                "peak": self.cli_peak if self.cli_cpu > s else peak(self.server),
+                "kb": self.bytes // 1024,
+                "note": note if isinstance(note, Note) else "",
+            }
             runs.append(got)
             if got["note"].startswith("FAILED"):
                 runs = [got]
