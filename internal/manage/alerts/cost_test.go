@@ -241,3 +241,48 @@ func TestT6_TheCheckForTheMetricsSkipsTheUnchangedTenantsOfAMediumFleet(t *testi
 	_, commands := c.checkMetrics()
 	require.Greater(t, commands, 10*tenants, "it reads each tenant again")
 }
+
+// keepBusy gives each tenant a pending launch.
+func (c *customers) keepBusy(tenants int, due time.Time) {
+	for i := range tenants {
+		id := fmt.Sprint("t", i)
+		row := trigger.Effect{
+			ID: trigger.EffectID(trigger.EventID(id, 1), "problems"), TenantID: id, Kind: trigger.KindLaunch, Lane: trigger.LaneBot("app"),
+			State: trigger.StatePending, SubscriptionID: "problems", BotID: "app", CreatedAt: c.store.now, NotBefore: due,
+		}
+		_, err := c.store.EffectMaterialize(c.t.Context(), id, []trigger.Effect{row})
+		require.NoError(c.t, err)
+		require.NoError(c.t, c.store.LaneMarkMany(c.t.Context(), []trigger.LaneMark{{TenantID: id, Lane: row.Lane, Due: row.NotBefore}}))
+	}
+}
+
+func TestT6_TheCheckForTheMetricsReadsFewOfManyBusyTenants(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		tenants, commandsMax int
+		dueIn                time.Duration
+		late                 bool
+	}{
+		"a large fleet that is punctual": {120, 100, 10 * time.Minute, false},
+		"a large fleet that is late":     {120, 600, -10 * time.Minute, true},
+		"a medium fleet that is late":    {50, 400, -10 * time.Minute, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			fleet := newCustomers(t, 0)
+			fleet.metrics.Served = true
+			for i := range c.tenants {
+				fleet.add(fmt.Sprint("t", i), false, false)
+			}
+			fleet.keepBusy(c.tenants, fleet.store.now.Add(c.dueIn))
+			fleet.checkMetrics()
+			for range 3 {
+				fleet.store.now = fleet.store.now.Add(15 * time.Second)
+				totals, commands := fleet.checkMetrics()
+				t.Logf("%d commands", commands)
+				require.LessOrEqual(t, commands, c.commandsMax)
+				require.Equal(t, c.late, totals.Problems["waiting"]["critical"] > 0)
+			}
+		})
+	}
+}

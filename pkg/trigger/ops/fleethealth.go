@@ -57,10 +57,10 @@ func (h *health) worstTenants(ctx context.Context) error {
 	if h.forMetrics {
 		slots = make(chan struct{}, 1)
 	}
-	parts := make([]*tenantCheck, len(ids))
+	parts, spared := h.spareTenants(ctx, ids)
 	var checks sync.WaitGroup
 	for i, id := range ids {
-		if parts[i] = h.keptWhole(id); parts[i] != nil {
+		if spared[i] {
 			continue
 		}
 		slots <- struct{}{}
@@ -98,9 +98,12 @@ func (h *health) finishTenant(id string, err error) *tenantCheck {
 	if err != nil {
 		h.out.Troubles = append(h.out.Troubles, Trouble{Kind: TroubleLog, Tenant: id, Cause: err.Error()})
 	}
-	result := &tenantCheck{h.out.Troubles, h.withBulk, h.withQueue, h.fleet.Limited, h.steadyUntil()}
+	result := &tenantCheck{h.out.Troubles, h.withBulk, h.withQueue, h.fleet.Limited, h.now, h.steadyUntil()}
 	if h.forMetrics {
-		h.kept.update(id, func(k *keptCheck) { k.whole = result })
+		h.kept.update(id, func(k *keptCheck) {
+			k.whole = result
+			k.outdated = false
+		})
 	}
 	return result
 }
@@ -154,7 +157,7 @@ func (h *health) chooseBusy(busy []string, room int, after string) []string {
 	if !h.forMetrics || len(busy) <= room {
 		return firstTenants(busy, room)
 	}
-	longest := busy[:room/5]
+	longest := busy[:room/10]
 	rest := slices.Sorted(slices.Values(busy[len(longest):]))
 	start := max(0, slices.IndexFunc(rest, func(id string) bool { return id > after }))
 	chosen := slices.Concat(longest, rest[start:], rest[:start])[:room]
@@ -232,6 +235,9 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 	switch {
 	case len(tenants) > healthTenants:
 		h.resting = otherTenants(slices.Concat(c.failing, c.members), working)
+		h.onlyBusy = otherTenants(slices.Concat(c.busy, c.members), h.troubledMembers, survey.Unclear, survey.Held)
+		h.overdueWork = late
+		h.behind = behind
 	case len(tenants) > healthAlwaysWhole:
 		h.resting = otherTenants(few, working, busyMembers, survey.Held, survey.Unclear)
 		h.mayChangeBy = h.now.Add(healthRestsFor)

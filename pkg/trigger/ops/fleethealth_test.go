@@ -88,6 +88,43 @@ func TestW30_TheChecksReachEveryBusyTenant(t *testing.T) {
 	require.Equal(t, []string{"outage0 retrying"}, troubles)
 }
 
+func TestW30_TheChecksReachAnOutageBehindManyLateTenants(t *testing.T) {
+	t.Parallel()
+	store := boardmem.New()
+	row := trigger.Effect{State: trigger.StatePending, NotBefore: store.Now().Add(-time.Hour)}
+	addTenants(t, store, "late", 30, 1, row)
+	addTenants(t, store, "slow", 30, 1, row)
+	row.NotBefore = store.Now().Add(-time.Minute)
+	row.FailingSince = store.Now().Add(-time.Hour)
+	addTenants(t, store, "outage", 1, 1, row)
+	var retrying []int64
+	for range 10 {
+		check := &ops.Health{Store: store, Served: true, Config: func(context.Context, string) ([]ops.Trouble, error) { return nil, nil }}
+		replica := &maintenance.FleetWatch{Store: store, Clock: store, Every: time.Nanosecond, Health: check.Totals}
+		require.NoError(t, replica.Look(t.Context()))
+		numbers, _ := replica.Latest()
+		require.Positive(t, numbers.Problems["waiting"]["critical"])
+		retrying = append(retrying, numbers.Problems["retrying"]["warning"])
+	}
+	require.Equal(t, []int64{0, 1}, slices.Compact(retrying), "a later check finds it, and none loses it")
+}
+
+func TestW30_EachBusyTenantOfAMediumFleetIsReadWithinFiveChecks(t *testing.T) {
+	t.Parallel()
+	store := &stopped{Store: boardmem.New()}
+	store.now = store.Store.Now()
+	addTenants(t, store, "busy", 50, 1, trigger.Effect{State: trigger.StatePending, NotBefore: store.now})
+	check := &ops.Health{Store: store, Served: true, Config: func(context.Context, string) ([]ops.Trouble, error) { return nil, nil }}
+	var late []int64
+	for _, rest := range []time.Duration{61, 15, 15, 15, 15, 15, 15} {
+		totals, err := check.Totals(t.Context())
+		require.NoError(t, err)
+		late = append(late, totals.Problems["waiting"]["critical"])
+		store.now = store.now.Add(rest * time.Second)
+	}
+	require.Equal(t, []int64{0, 10, 20, 30, 40, 50, 50}, late)
+}
+
 // waitRecorder records the reasons for which waiting rows are listed.
 type waitRecorder struct {
 	trigger.Store

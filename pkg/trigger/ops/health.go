@@ -146,6 +146,10 @@ type health struct {
 	found *suspects.Found
 	// resting has the tenants for which Totals may use its earlier result.
 	resting []string
+	// onlyBusy has the tenants of a large fleet that are candidates only because they have work in progress.
+	onlyBusy []string
+	// behind has the tenants with unmatched events, and overdueWork those whose lane or log has been due for healthBusyFor.
+	behind, overdueWork []string
 	// mayChangeBy, if set, is the latest time until which it may.
 	mayChangeBy time.Time
 	// changesAt is the earliest time that mayChangeAt has recorded.

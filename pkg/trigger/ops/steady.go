@@ -60,6 +60,8 @@ type keptChecks struct {
 type keptCheck struct {
 	config *[]Trouble
 	whole  *tenantCheck
+	// outdated is set if the tenant may have changed since whole was read.
+	outdated bool
 }
 
 // tenantCheck is the result of the check of one tenant in a fleet.
@@ -67,7 +69,7 @@ type tenantCheck struct {
 	troubles            []Trouble
 	withBulk, withQueue []string
 	limited             []trigger.Pause
-	steadyUntil         time.Time
+	at, steadyUntil     time.Time
 }
 
 func (k *keptChecks) get(tenantID string) keptCheck {
@@ -93,17 +95,18 @@ func (k *keptChecks) searchChanges(ctx context.Context, store trigger.Store) *su
 	return nil
 }
 
-// forgetChanged keeps only the results of those of the tenants that have not changed. found may be nil.
+// forgetChanged keeps only the results of the given tenants, and marks those that have changed. found may be nil.
 func (k *keptChecks) forgetChanged(found *suspects.Found, tenants []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	unchanged := make(map[string]keptCheck)
+	next := make(map[string]keptCheck)
 	for _, id := range tenants {
-		if found != nil && !found.Changed(id) {
-			unchanged[id] = k.byTenant[id]
+		next[id] = k.byTenant[id]
+		if found == nil || found.Changed(id) {
+			next[id] = keptCheck{whole: next[id].whole, outdated: true}
 		}
 	}
-	k.byTenant = unchanged
+	k.byTenant = next
 }
 
 // recentlyBusy records the busy tenants. It returns those that are not late, and that a check within the last
@@ -148,16 +151,4 @@ func (h *health) config(ctx context.Context, tenantID string) ([]Trouble, error)
 		h.kept.update(tenantID, func(k *keptCheck) { k.config = &troubles })
 	}
 	return troubles, err
-}
-
-// keptWhole returns the earlier result of a tenant that needs no check, or nil.
-func (h *health) keptWhole(tenantID string) *tenantCheck {
-	if !h.forMetrics || !slices.Contains(h.resting, tenantID) {
-		return nil
-	}
-	kept := h.kept.get(tenantID).whole
-	if kept == nil || (!kept.steadyUntil.IsZero() && !h.now.Before(kept.steadyUntil)) {
-		return nil
-	}
-	return kept
 }
