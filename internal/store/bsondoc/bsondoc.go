@@ -3,7 +3,9 @@
 package bsondoc
 
 import (
+	"bufio"
 	"bytes"
+	"sync"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 )
@@ -20,10 +22,16 @@ func Marshal(v any) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
+// readers saves a buffer of 4 KiB for each document, which the driver allocates for any other kind of reader.
+var readers = sync.Pool{New: func() any { return bufio.NewReader(nil) }}
+
 // Unmarshal decodes raw into v, which does not refer to raw afterwards. Fields that the document lacks keep
 // their values.
 func Unmarshal(raw []byte, v any) error {
-	dec := bson.NewDecoder(bson.NewDocumentReader(bytes.NewReader(raw)))
+	reader := readers.Get().(*bufio.Reader)
+	defer readers.Put(reader)
+	reader.Reset(bytes.NewReader(raw))
+	dec := bson.NewDecoder(bson.NewDocumentReader(reader))
 	dec.UseJSONStructTags()
 	return dec.Decode(v)
 }

@@ -189,7 +189,7 @@ func (View) InternalPorts() trigger.InternalPorts { return nil }
 // VisiblePorts implements storeports.View.
 func (v View) VisiblePorts() storeports.Ports {
 	all := storeports.Of(v.Store)
-	visible := storeports.Ports{Launches: all.Launches, Majority: all.Majority, Timed: all.Timed}
+	visible := storeports.Ports{Counts: all.Counts, Launches: all.Launches, Majority: all.Majority, Timed: all.Timed}
 	if all.Histories != nil {
 		visible.Histories = histories{all.Histories}
 	}

@@ -101,7 +101,7 @@ func TestT13_AViewHidesTheOutboxesAndTheShortcuts(t *testing.T) {
 		all := storeports.Of(store)
 		require.Equal(t, all.Histories == nil, visible.Histories == nil)
 		visible.Histories = nil
-		require.Equal(t, storeports.Ports{Launches: all.Launches, Majority: all.Majority, Timed: all.Timed}, visible)
+		require.Equal(t, storeports.Ports{Counts: all.Counts, Launches: all.Launches, Majority: all.Majority, Timed: all.Timed}, visible)
 		require.Zero(t, storeports.Of(struct{ trigger.Store }{view}), "a wrapper finds nothing behind a view")
 	}
 }

@@ -32,6 +32,7 @@ type Ports struct {
 	// These only save commands. They would bypass the methods of a wrapper that embeds trigger.Store, so that has none.
 	Backlog    BacklogIndex
 	Combined   trigger.CombinedReader
+	Counts     CountScanner
 	Failures   failures.Counter
 	Histories  HistoryLister
 	Launches   LaunchCounter
@@ -65,6 +66,7 @@ func Of(store any) (p Ports) {
 
 	p.Backlog, _ = store.(BacklogIndex)
 	p.Combined, _ = store.(trigger.CombinedReader)
+	p.Counts, _ = store.(CountScanner)
 	p.Failures, _ = store.(failures.Counter)
 	p.Histories, _ = store.(HistoryLister)
 	p.Launches, _ = store.(LaunchCounter)
@@ -116,6 +118,13 @@ type BacklogIndex interface {
 // CommandObserver is a store that reports each of its commands.
 type CommandObserver interface {
 	ObserveCommands(f func(name string, took time.Duration, ok bool))
+}
+
+// CountScanner is a store whose lists of thousands of rows are costly.
+type CountScanner interface {
+	// EffectsToCount passes a query's rows to visit, until that returns false. A row is valid only during its visit.
+	// It has its id, bot, usage, Bulk, CreatedAt and ClaimedAt, and what Counts and AcceptedAt read.
+	EffectsToCount(ctx context.Context, q trigger.EffectQuery, visit func(*trigger.Effect) bool) error
 }
 
 // HistoryLister is a trigger.EventLog whose commands are costly.

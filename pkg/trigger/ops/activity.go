@@ -106,7 +106,7 @@ func newestRowFirst(x, y recentRow) int { return y.createdAt.Compare(x.createdAt
 func (a *activity) readLatest(ctx context.Context, store trigger.Store, q trigger.EffectQuery, keep func(*trigger.Effect) bool) (err error) {
 	bulk := 0
 	lastID := ""
-	a.complete, err = visitNewest(ctx, store, q, activityReads, func(row *trigger.Effect) bool {
+	a.complete, err = visitCounted(ctx, store, q, activityReads, func(row *trigger.Effect) bool {
 		if row.Bulk && !row.Job().ForBot() {
 			bulk++
 		}
@@ -126,7 +126,7 @@ func (a *activity) readLatest(ctx context.Context, store trigger.Store, q trigge
 	var countedFrom time.Time
 	for i := range subs {
 		q.SubscriptionID = subs[i].ID
-		complete, err := visitNewest(ctx, store, q, max(1, activityReads*activityRows/activityDone/len(subs)), keep)
+		complete, err := visitCounted(ctx, store, q, max(1, activityReads*activityRows/activityDone/len(subs)), keep)
 		if err != nil {
 			return err
 		}
@@ -138,6 +138,30 @@ func (a *activity) readLatest(ctx context.Context, store trigger.Store, q trigge
 	a.latest = slices.DeleteFunc(a.latest, func(row recentRow) bool { return row.createdAt.Before(countedFrom) })
 	slices.SortStableFunc(a.latest, newestRowFirst)
 	return nil
+}
+
+// visitCounted is visitNewest for a visit that only counts, and keeps no row.
+func visitCounted(ctx context.Context, store trigger.Store, q trigger.EffectQuery, pages int, visit func(*trigger.Effect) bool) (complete bool, err error) {
+	scanner := storeports.Of(store).Counts
+	if scanner == nil {
+		return visitNewest(ctx, store, q, pages, visit)
+	}
+	q.Newest = true
+	for range pages {
+		accepted := 0
+		err := scanner.EffectsToCount(ctx, q, func(row *trigger.Effect) bool {
+			if !visit(row) {
+				return false
+			}
+			accepted++
+			q.AfterID = row.ID
+			return true
+		})
+		if err != nil || accepted < q.Limit {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // newestIn returns the tenant's newest rows in a state.
