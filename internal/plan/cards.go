@@ -43,6 +43,9 @@ func (t *tenant) eachCard(ctx context.Context, visit func(*seed) (more bool, _ e
 		if err != nil {
 			return nil, err
 		}
+		if t.onlyMatching {
+			page.Cards = slices.DeleteFunc(page.Cards, func(card tracker.Card) bool { return !t.mayStart(&card) })
+		}
 		seeds, err := t.readSeeds(ctx, page.Cards)
 		if err != nil {
 			return nil, err

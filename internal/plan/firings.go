@@ -158,6 +158,7 @@ func Timers(ctx context.Context, store trigger.Store, s *trigger.Subscription, c
 	if s.On.BoardID != "" {
 		t.columnID = s.On.To // a card that has left the column has no timer
 	}
+	t.onlyMatching = true
 	_, err = t.eachCard(ctx, func(s *seed) (bool, error) {
 		if s.card == nil {
 			return true, nil

@@ -37,8 +37,10 @@ type tenant struct {
 	// baseline has the saved configuration, if the plan is compared with that.
 	baseline *tenant
 	// columnID, if set, narrows the cards of BoardID.
-	columnID   string
-	unfinished unfinishedRows
+	columnID string
+	// onlyMatching leaves out the cards that no timer or sweep may act on, whatever rows they have.
+	onlyMatching bool
+	unfinished   unfinishedRows
 	// tailFarBehind is set if the log has more unmatched events than the plan reads.
 	tailFarBehind bool
 }

@@ -104,6 +104,21 @@ func TestTheEditorsForecastChecksTheLatestEvents(t *testing.T) {
 	})
 }
 
+func TestATimersForecastListsItsCardsOnceAndReadsOnlyTheRowsOfMatchingOnes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.createNamed("a", "#1", "")
+		s.post(s.member, "/subscriptions", `{"name":"m-idle","on":{"board":"$site"},"if":{"columns":["$done"]},"idle":"3d","bot":"chat"}`)
+		s.settle()
+		calls := func(operation string) int {
+			return s.callsOf(func() { s.post(s.member, "/subscriptions/m-idle/dry-run?quick=true&since=7d", "") }, operation)
+		}
+		assert.Equal(t, 1, calls("CardList"))
+		assert.Zero(t, calls("EffectList"))
+	})
+}
+
 func TestTheEditorsForecastHasTheReadersTimeZone(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -135,11 +135,26 @@ func (w *Waits) relayPending(ctx context.Context, tenantID string, cards []*trac
 	return err
 }
 
+// onlyColumn returns the column that has all cards which the trigger can match; "" if there are several.
+func onlyColumn(sub *trigger.Subscription) string {
+	switch {
+	case sub.Feed || sub.On.BoardID == "":
+		return ""
+	case sub.On.To == "" && len(sub.If.Columns) == 1:
+		return sub.If.Columns[0]
+	}
+	return sub.On.To
+}
+
 // nextCards returns the cards of the next page that may match. It adds the cards that were moved since the
 // previous page, because they may have left the part of the list that was still to come.
 func nextCards(ctx context.Context, store trigger.Store, m *match.Matcher, at trigger.Backfill, size int) (cards []*tracker.Card, next trigger.Backfill, err error) {
 	sub := m.Subscription()
 	p := tracker.CardListParams{TenantID: sub.TenantID, BoardID: sub.On.BoardID, Limit: size}
+	// After an edit, or after an older replica's page, the list may be in another column.
+	if column := onlyColumn(sub); at.After == (tracker.CardKey{}) || at.After.ColumnID == column {
+		p.ColumnID = column
+	}
 	if at.After != (tracker.CardKey{}) {
 		p.After = &at.After
 	} else if at.Seq, err = logEnd(ctx, store, sub.TenantID); err != nil {

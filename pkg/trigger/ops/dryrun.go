@@ -42,6 +42,7 @@ type DryRunParams struct {
 	// CountTime is how long the forecast counts the changes of matching cards: five seconds if 0. It says if it was cut.
 	CountTime time.Duration
 	// Quick, with Since, checks only the latest quickEvents, and none for a trigger with idle, whose forecast is about its cards.
+	// It also doesn't read those a second time, to count a run for all cards.
 	Quick bool
 	// Zone is that of the forecast's times, apart from a schedule's. The default is UTC.
 	Zone *time.Location
@@ -186,7 +187,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 			out.Forecast = slices.Insert(out.Forecast, 0, lines...)
 		}
 	}
-	lines, err := x.matchCards(ctx, count, p.CardID, out)
+	lines, err := x.matchCards(ctx, count, p, out)
 	if err != nil {
 		return nil, wrap(err)
 	}
@@ -242,7 +243,8 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 
 // matchCards sets out.Matching for a sweep or for idle. It returns the forecast's lines about the cards as they are
 // now, and about what is missing.
-func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID string, out *DryRun) (_ []string, err error) {
+func (x *Explainer) matchCards(ctx context.Context, t *changeCount, p DryRunParams, out *DryRun) (_ []string, err error) {
+	cardID := p.CardID
 	var found *Matching
 	var line string
 	switch s := t.m.Subscription(); {
@@ -283,7 +285,10 @@ func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID strin
 	if err != nil {
 		return nil, err
 	}
-	runAll, err := x.runAllLine(ctx, t.m, found)
+	var runAll []string
+	if !p.Quick {
+		runAll, err = x.runAllLine(ctx, t.m, found)
+	}
 	out.Caveats = slices.Concat(incomplete, unloggedLines(t.m.Subscription()))
 	if line == "" {
 		return slices.Concat(runAll, out.Caveats), err

@@ -414,6 +414,46 @@ func (s oneCardPages) CardList(ctx context.Context, p tracker.CardListParams) (t
 	return s.Store.CardList(ctx, p)
 }
 
+// listedCards records the cards that a store lists.
+type listedCards struct {
+	trigger.Store
+	ids []string
+}
+
+func (s *listedCards) CardList(ctx context.Context, p tracker.CardListParams) (tracker.CardPage, error) {
+	page, err := s.Store.CardList(ctx, p)
+	for i := range page.Cards {
+		s.ids = append(s.ids, page.Cards[i].ID)
+	}
+	return page, err
+}
+
+func TestASweepOfOneColumnListsNoOther(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newWaitWorld(t)
+		w.create("a", "b1", "open")
+		w.create("b", "b1", "ready")
+		w.create("c", "b1", "ready")
+		w.create("d", "b1", "review")
+		w.save(nightly)
+		sub := w.Subscription(t, "s")
+		selectFrom := func(after tracker.CardKey) (listed, visited []string) {
+			store := &listedCards{Store: oneCardPages{w.Store}}
+			sweep := sub.ScheduledSweep(w.Store.Now())
+			sweep.Progress.After = after
+			require.NoError(t, engine.SelectCards(t.Context(), store, match.Stored(sub), &sweep, func(s *engine.Selected) { visited = append(visited, s.Card.ID) }))
+			return store.ids, visited
+		}
+		listed, visited := selectFrom(tracker.CardKey{})
+		require.Equal(t, []string{"b", "c"}, listed)
+		require.Equal(t, listed, visited)
+
+		_, visited = selectFrom(tracker.CardKey{BoardID: "b1", ColumnID: "open"})
+		require.Equal(t, []string{"b", "c"}, visited, "a sweep that an older replica has begun continues")
+	})
+}
+
 func TestT11_ACardThatMovesIsSelectedOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
