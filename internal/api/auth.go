@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/httpcall"
 	"github.com/triggerd/triggerd/internal/manage/postgres/provision"
 	"github.com/triggerd/triggerd/internal/store/member"
+	"github.com/triggerd/triggerd/internal/store/pagereads"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -28,6 +29,9 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 			}
 			ctx.SetHeader("Retry-After", retryAfter)
 			refuse(http.StatusServiceUnavailable, unavailable)
+		}
+		if !mayRead(ctx.Operation(), ctx.Method()) {
+			pagereads.End(ctx.Context())
 		}
 		leave := func() {}
 		defer func() { leave() }()

@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/httpcall"
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/pagereads"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/internal/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -47,6 +48,8 @@ type call struct {
 	shown *apinames.Source
 	// known is filled by boards, bots and triggers.
 	known knownConfig
+	// lists is set while a page is shown, which changes nothing.
+	lists *pageLists
 	// problems, feeds and memberBadges are shared by all calls.
 	problems     *recentProblems
 	feeds        *cache.Map[string, feedState]
@@ -92,7 +95,7 @@ func pageURL(tenant string, segments ...string) string {
 
 // boards returns the workspace's boards.
 func (c *call) boards() ([]api.Board, error) {
-	boards, err := all[api.Board](c, "boards")
+	boards, err := c.allBoards()
 	c.names().Add(boards...)
 	c.known.boards = new(len(boards))
 	return boards, err
@@ -100,7 +103,7 @@ func (c *call) boards() ([]api.Board, error) {
 
 // bots returns the workspace's bots.
 func (c *call) bots() ([]api.Bot, error) {
-	bots, err := all[api.Bot](c, "bots")
+	bots, err := c.allBots()
 	c.known.addBots(bots...)
 	if err != nil {
 		return nil, err
@@ -170,13 +173,23 @@ func (p *Pages) signedIn(next func(c *call)) http.HandlerFunc {
 
 // get serves a page for those who are signed in.
 func (p *Pages) get(pattern string, show func(*call) (*page, error)) {
-	p.mux.HandleFunc("GET "+pattern, p.signedIn(func(c *call) { p.show(c, show) }))
+	p.mux.HandleFunc("GET "+pattern, sharingReads(p.signedIn(func(c *call) { p.show(c, show) })))
+}
+
+// sharingReads lets a page's calls of the API share their lookups.
+func sharingReads(serve http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		ctx := pagereads.Begin(r.Context())
+		defer pagereads.End(ctx)
+		serve(w, r.WithContext(ctx))
+	}
 }
 
 func (p *Pages) show(c *call, show func(*call) (*page, error)) {
 	if c.Method == http.MethodGet && !c.isFetch() { // a script would drop the message
 		c.said = p.takeSaid(c)
 	}
+	c.lists = &pageLists{}
 	page, err := show(c)
 	if err != nil {
 		p.fail(c, err)
@@ -205,12 +218,12 @@ func (p *Pages) post(pattern string, show func(*call) (*page, error), do func(*c
 
 // preview serves a page as a form would change it. Nothing is saved.
 func (p *Pages) preview(pattern string, show func(*call) (*page, error)) {
-	p.mux.HandleFunc("POST "+pattern, p.signedIn(func(c *call) {
+	p.mux.HandleFunc("POST "+pattern, sharingReads(p.signedIn(func(c *call) {
 		if !p.readForm(c) {
 			return
 		}
 		p.show(c, show)
-	}))
+	})))
 }
 
 // readForm parses the request's form. If that fails, it responds with an error and returns false.

@@ -14,9 +14,8 @@ import (
 
 // triggers returns the tenant's triggers that the visitor's pages show.
 func (c *call) triggers() ([]api.Subscription, error) {
-	list, err := all[api.Subscription](c, "subscriptions")
+	list, err := c.allTriggers()
 	c.known.addTriggers(list...)
-	c.foreseeNames(list)
 	return slices.DeleteFunc(list, func(s api.Subscription) bool { return c.hides(&s) }), err
 }
 
@@ -57,7 +56,7 @@ func (c *call) feed() (feedState, error) {
 	if recent, _ := c.feeds.Get(c.Tenant); time.Since(recent.readAt) < feedStateKeptFor {
 		return recent, nil
 	}
-	triggers, err := all[api.Subscription](c, "subscriptions")
+	triggers, err := c.allTriggers()
 	at := slices.IndexFunc(triggers, func(s api.Subscription) bool { return s.Feed })
 	if err != nil || at < 0 {
 		return feedState{}, err

@@ -142,11 +142,13 @@ type triggerExtras struct {
 
 // triggerUpcoming is a trigger's part of the plan.
 type triggerUpcoming struct {
-	// Unread is set if the plan could not be made in time.
+	// Unread is set if the plan could not be made in time, or is Pending.
 	Unread bool
-	Days   int
-	Steps  []upcomingStep
-	More   int
+	// Pending is set if the editor's script asks for the plan, so that the form doesn't wait.
+	Pending bool
+	Days    int
+	Steps   []upcomingStep
+	More    int
 }
 
 // upcomingStep is what a trigger does next to one card.
@@ -166,7 +168,11 @@ func (v *view) TriggerExtras(s *api.Subscription) (extras triggerExtras) {
 			extras.Webhook = rows[0]
 		}
 	}
-	if !s.Disabled && actsByTime(&s.SubscriptionSpec) {
+	switch hasEditor := s.ByMember; {
+	case s.Disabled || !actsByTime(&s.SubscriptionSpec):
+	case hasEditor && !c.URL.Query().Has("upcoming"):
+		extras.Upcoming = &triggerUpcoming{Unread: true, Pending: true}
+	default:
 		extras.Upcoming = c.upcomingOf(s)
 	}
 	return extras

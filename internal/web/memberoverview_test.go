@@ -190,7 +190,9 @@ func TestATriggersPageHasItsWebhookAndWhatIsUpcoming(t *testing.T) {
 		assert.NotContains(t, unused, "/bots/app", "that is the application's")
 
 		page := customer.get(t, memberList+"/m-stale").Body
-		assert.Contains(t, between(t, page, `id="upcoming"`, "</section>"), "Door")
+		assert.NotContains(t, between(t, page, `id="upcoming"`, "</section>"), "Door", "the form waits for no plan")
+		assert.Contains(t, page, "data-unplanned")
+		assert.Contains(t, between(t, customer.get(t, memberList+"/m-stale?upcoming&live=1").Body, `id="upcoming"`, "</section>"), "Door")
 		edit := regexp.MustCompile(`/w/acme/bots/m-crm/edit[^"]+`).FindString(between(t, page, `id="webhook"`, "</section>"))
 		form := customer.get(t, edit).Body
 		back := between(t, form, `name="back" value="`, `"`)

@@ -50,6 +50,26 @@ func TestARetrySaysThatItWaitsForAPause(t *testing.T) {
 	v.post(t, retry, "digest", digest).shows(t, "2 launches queued. They wait, because implementer is paused.")
 }
 
+func TestABulkRetryReadsItsSampleOnlyDuringAPause(t *testing.T) {
+	t.Parallel()
+	const launches = 5
+	reads := func(paused bool) int {
+		s := setup(t)
+		s.Subscribe(t)
+		for seq := range launches {
+			s.effect(t, int64(seq+1), trigger.StateFailed, nil)
+		}
+		v := s.as(t, trigger.RoleEditor)
+		if paused {
+			v.post(t, "/w/acme/bots/implementer/pause")
+		}
+		const retry = attentionPage + "?replay=chosen"
+		digest := between(t, v.get(t, retry).Body, `name="digest" value="`, `"`)
+		return s.callsOf(func() { v.post(t, retry, "digest", digest).shows(t, "5 launches queued.") }, "EffectGet")
+	}
+	assert.GreaterOrEqual(t, reads(true)-reads(false), launches)
+}
+
 func TestATriggerThatIsCreatedAgainSaysThatItIsDisabled(t *testing.T) {
 	t.Parallel()
 	s := setup(t)

@@ -53,9 +53,16 @@ func (c *call) sayStillPaused(bot string) {
 
 // pauseOver says which pause keeps the tenant's work waiting, or that of a bot. It returns "" if there is none, or
 // after an error.
-func (c *call) pauseOver(bot string) string {
-	var pauses api.PausesPage
+func (c *call) pauseOver(bot string) string { return c.pauseAmong(c.readPauses(), bot) }
+
+// readPauses returns the pauses that cover some of the tenant's work; none after an error.
+func (c *call) readPauses() (pauses api.PausesPage) {
 	_, _ = c.api.Get(c.Context(), c.path("pauses"), nil, &pauses)
+	return pauses
+}
+
+// pauseAmong is pauseOver for pauses that the caller has read.
+func (c *call) pauseAmong(pauses api.PausesPage, bot string) string {
 	has := func(scope string) bool {
 		return slices.ContainsFunc(pauses.Items, func(pause api.Pause) bool { return pause.Scope == scope })
 	}
@@ -109,16 +116,22 @@ func (c *call) bulkWaits(b *api.Bulk) string {
 	if b.Action == trigger.ActionDiscard || b.Applied == b.Held {
 		return ""
 	}
+	pauses := c.readPauses()
+	if len(pauses.Items) == 0 {
+		return ""
+	}
 	var reasons []string
 	for _, id := range b.Sample {
 		var e api.Effect
 		if _, err := c.api.Get(c.Context(), c.path("effects", id), nil, &e); err != nil {
 			return "" // the decision is made in any case
 		}
-		if b.Action == trigger.ActionRerun { // its launch is another row
-			e.State = trigger.StatePending
+		reason := ""
+		isQueued := e.State == trigger.StatePending || b.Action == trigger.ActionRerun // a rerun's launch is another row
+		if e.Bot != "" && isQueued {
+			reason = c.pauseAmong(pauses, e.Bot)
 		}
-		reasons = append(reasons, c.whyQueued(&e))
+		reasons = append(reasons, reason)
 	}
 	slices.Sort(reasons)
 	reasons = slices.Compact(reasons)

@@ -156,24 +156,19 @@ func triggerPageAt(cursor string) url.Values {
 
 // find returns the triggers that pass the filter, in the order of the list. It also counts those of each policy.
 func (l *triggerList) find(c *call) (found []foundTrigger, _ error) {
-	cursor := ""
-	for more := true; more; more = cursor != "" {
-		var subs api.Page[api.Subscription]
-		if _, err := c.api.Get(c.Context(), c.path("subscriptions"), triggerPageAt(cursor), &subs); err != nil {
-			return nil, err
+	triggers, err := c.pagedTriggers()
+	if err != nil {
+		return nil, err
+	}
+	for i := range triggers {
+		s := &triggers[i].Subscription
+		if c.hides(s) {
+			continue
 		}
-		c.foreseeNames(subs.Items)
-		for i := range subs.Items {
-			s := &subs.Items[i]
-			if c.hides(s) {
-				continue
-			}
-			l.policies[s.Policy] = l.policies[s.Policy].with(s)
-			if len(l.Filter) == 0 || l.passes(s) {
-				found = append(found, foundTrigger{s, cursor, l.Marks(&s.SubscriptionSpec), c.shownName(s)})
-			}
+		l.policies[s.Policy] = l.policies[s.Policy].with(s)
+		if len(l.Filter) == 0 || l.passes(s) {
+			found = append(found, foundTrigger{s, triggers[i].cursor, l.Marks(&s.SubscriptionSpec), c.shownName(s)})
 		}
-		cursor = subs.Next
 	}
 	slices.SortStableFunc(found, compareListed)
 	return found, nil

@@ -11,6 +11,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/internal/store/bsondoc"
+	"github.com/triggerd/triggerd/internal/store/pagereads"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -46,10 +47,21 @@ func (t table[T]) filter(tenantID, id string) bson.D {
 	return f
 }
 
+// findOncePerPage is findShared for a lookup that most API calls of a web page repeat. It leaves out what the tail
+// needs to be current, such as the triggers.
+func (s *Store) findOncePerPage(ctx context.Context, l lookup, tenantID, value string) ([]bson.Raw, error) {
+	read := func() ([]bson.Raw, error) { return s.findShared(ctx, l, tenantID, value) }
+	switch l.coll {
+	case collTokens, collTenants, collBoards, collBots:
+		return pagereads.Once(ctx, pagereads.Key{Collection: l.coll, Field: l.field, Value: value}, read)
+	}
+	return read()
+}
+
 // Get implements trigger.Table.
 func (t table[T]) Get(ctx context.Context, tenantID, id string) (*T, error) {
 	place := trigger.PlaceOf[T](id)
-	docs, err := t.s.findShared(ctx, lookup{coll: t.coll, field: "_id"}, tenantID, docKey(tenantID, place))
+	docs, err := t.s.findOncePerPage(ctx, lookup{coll: t.coll, field: "_id"}, tenantID, docKey(tenantID, place))
 	if len(docs) > 0 && place != id && textOf(docs[0], "id") != id {
 		docs = nil // another resource has the name now (T9)
 	}
@@ -80,7 +92,7 @@ func (t table[T]) GetMany(ctx context.Context, tenantID string, ids []string) (f
 
 // List implements trigger.Table.
 func (t table[T]) List(ctx context.Context, tenantID string) ([]T, error) {
-	return decodeAll[T](t.s.findShared(ctx, lookup{coll: t.coll, field: keyPrefix}, tenantID, tenantID))
+	return decodeAll[T](t.s.findOncePerPage(ctx, lookup{coll: t.coll, field: keyPrefix}, tenantID, tenantID))
 }
 
 // Page implements trigger.Table. The limit 0 is none.
@@ -244,7 +256,7 @@ func enabledSubscriptions(tenantID string) query {
 
 // TokenByHash implements trigger.Tables.
 func (s *Store) TokenByHash(ctx context.Context, hash string) (*trigger.Token, error) {
-	docs, err := s.findShared(ctx, lookup{coll: collTokens, field: "hash", unique: true}, "", hash)
+	docs, err := s.findOncePerPage(ctx, lookup{coll: collTokens, field: "hash", unique: true}, "", hash)
 	return decodeOne[trigger.Token](collTokens, docs, err)
 }
 

@@ -86,6 +86,17 @@ addEventListener('DOMContentLoaded', () => {
     times(form)
   }
 
+  // The plan takes longest, so it comes last. After a failure, its section keeps the link to the whole plan.
+  async function upcoming() {
+    const old = document.querySelector('[data-unplanned]')
+    if (!old) return
+    const text = await fetch(form.getAttribute('action') + '?upcoming&live=1').then(answer => answer.text()).catch(() => '')
+    const next = new DOMParser().parseFromString(text, 'text/html').getElementById('upcoming')?.parentNode
+    if (!next) return
+    patch(old, next)
+    times(old)
+  }
+
   // button is the one that the reader has pressed, if any. A draft that drafts.js has kept replaces the form's values.
   async function ask(button, draft) {
     const mine = running = new AbortController()
@@ -147,7 +158,7 @@ addEventListener('DOMContentLoaded', () => {
   }
 
   const lists = () => document.getElementById('suggestions').children
-  forecast()
+  forecast().then(upcoming)
   if (!form.dataset.preview) return // the reader may only look
 
   form.addEventListener('input', e => {
