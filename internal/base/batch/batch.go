@@ -26,6 +26,9 @@ const (
 	stallPerCall = 3 * time.Millisecond
 	// IsolateFor is how long a tenant shares no command with others after it has stalled one.
 	IsolateFor = time.Minute
+	// resendsAtOnce is how many calls of a failed command are resent concurrently. Hundreds would overload a slow database
+	// further, and their tenants would then seem to be the cause.
+	resendsAtOnce = 16
 	// failingMax bounds Group.failing.
 	failingMax = 100_000
 )
@@ -47,9 +50,10 @@ type Call[In, Out any] struct {
 	// have been applied, or may still be.
 	Resent bool
 
-	ctx     context.Context
-	done    chan struct{}
-	failed  bool // its shared command has failed
+	ctx  context.Context
+	done chan struct{}
+	// resends is set if its shared command has failed. It has an element for each call of that command that is being resent.
+	resends chan struct{}
 	patient bool // it has waited in an idle queue, or for its cohort
 	member  *member
 }
@@ -126,9 +130,18 @@ func (g *Group[In, Out]) Do(ctx context.Context, key, tenant string, in In, send
 		return zero, ctx.Err()
 	case <-c.done:
 	}
-	if !c.failed {
+	if c.resends == nil {
 		return c.Out, c.Err
 	}
+	select {
+	case <-ctx.Done():
+		return zero, ctx.Err()
+	case c.resends <- struct{}{}:
+	}
+	release := sync.OnceFunc(func() { <-c.resends })
+	defer release()
+	overdue := time.AfterFunc(overtakeAfter.at(g.Load.Recent()), task.Guard(nil, release)) // a call that hangs makes room (T6)
+	defer overdue.Stop()
 	defer g.isolate(tenant)()
 	out, err := g.sendAlone(&Call[In, Out]{In: in, Resent: true, ctx: ctx}, send)
 	if err != nil {
@@ -243,14 +256,24 @@ func (g *Group[In, Out]) sendWaiting(calls []*Call[In, Out], limit time.Duration
 			c.Out, c.Err = g.sendAlone(c, send)
 			return nil
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), limit+time.Duration(len(calls))*stallPerCall)
-		defer cancel()
-		ctx, end := represent(ctx, calls)
+		ctx, end := represent(context.Background(), calls)
 		defer end()
-		return g.measure(ctx, calls, send)
+		cohort := CohortOf(ctx)
+		ctx, cancel := context.WithTimeout(ctx, max(limit+time.Duration(len(calls))*stallPerCall, cohort.stallLimit()))
+		defer cancel()
+		began := time.Now()
+		if err := g.measure(ctx, calls, send); err != nil {
+			return err
+		}
+		cohort.record(time.Since(began))
+		return nil
 	})
+	var resends chan struct{}
+	if err != nil {
+		resends = make(chan struct{}, resendsAtOnce)
+	}
 	for _, c := range calls {
-		c.failed = err != nil
+		c.resends = resends
 		close(c.done)
 	}
 }

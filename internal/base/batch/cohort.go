@@ -23,6 +23,10 @@ const (
 // fall apart on a busy database, where sharing matters most.
 var gatherLimit = Limit{Commands: 3, Min: GatherMax, Max: StallAfter}
 
+// cohortStall is the time after which a cohort's command stalls, as a multiple of the cohort's slowest one so far. A group
+// needs several commands to notice a slow database, and most of a cohort's steps use different groups.
+var cohortStall = Limit{Commands: 10, Max: 5 * time.Second}
+
 // Cohort keeps tasks that take the same steps together, so that each step costs one command. It holds a member's call
 // of any Group until every other member has made a call too, or has left. The zero value is ready to use.
 type Cohort struct {
@@ -37,6 +41,8 @@ type Cohort struct {
 	releasedAt time.Time
 	// heldAt is when the latest call was held.
 	heldAt time.Time
+	// slowest is the longest duration of a shared command that has succeeded.
+	slowest time.Duration
 }
 
 // member is a task of a cohort. The cohort's mutex guards its fields.
@@ -73,6 +79,33 @@ func (c *Cohort) Join(ctx context.Context) (_ context.Context, leave func()) {
 	return context.WithValue(ctx, memberKey{}, m), func() {
 		m.update(func() { m.left = true })
 	}
+}
+
+// LatestStep returns when the cohort last sent its members' calls; zero if it has sent none.
+func (c *Cohort) LatestStep() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.releasedAt
+}
+
+// record adds a shared command that has succeeded. c may be nil.
+func (c *Cohort) record(took time.Duration) {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.slowest = max(c.slowest, took)
+}
+
+// stallLimit returns the least time that the cohort's next command gets. c may be nil.
+func (c *Cohort) stallLimit() time.Duration {
+	if c == nil {
+		return 0
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return cohortStall.at(c.slowest)
 }
 
 // InCohort reports whether the calls of a context are gathered with those of other tasks.

@@ -1,6 +1,9 @@
 package batch
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // Timed is a store that measures its commands.
 type Timed interface {
@@ -24,6 +27,15 @@ func (l Limit) On(store Timed) time.Duration {
 		return l.at(store.CommandDuration())
 	}
 	return l.Min
+}
+
+// For is On, but returns Max for a member of a cohort. Its commands take longer than the usual ones, nobody waits for its
+// response, and a timeout would leave the work of the whole cohort to be repeated.
+func (l Limit) For(ctx context.Context, store Timed) time.Duration {
+	if InCohort(ctx) {
+		return l.Max
+	}
+	return l.On(store)
 }
 
 func (l Limit) at(command time.Duration) time.Duration {
