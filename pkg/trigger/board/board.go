@@ -77,7 +77,7 @@ func (b *Board) edit(ctx context.Context, tenantID, cardID string, from *tracker
 	if err != nil || changed.Event == nil || b.SkipsRelay {
 		return changed, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, relayWait.On(storeports.Timed(b.Cards)))
+	ctx, cancel := context.WithTimeout(ctx, relayWait.For(ctx, storeports.Timed(b.Cards)))
 	defer cancel()
 	if err := b.Relay.relayWritten(ctx, stored(w), began); err != nil {
 		b.Relay.Logger.Warn().Err(err).Str("tenant", tenantID).Str("card", cardID).Msg("board: the event could not be relayed; a sweeper will relay it")

@@ -117,7 +117,11 @@ func (c *cleanup) remove(store tracker.CardStore, key removalKey) {
 	delete(c.removals, key)
 	c.events -= r.events
 	c.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout.On(storeports.Timed(store)))
+	timeout := cleanupTimeout.On(storeports.Timed(store))
+	if key.ofCohorts { // the removal has many tenants, so it takes longer than a usual command
+		timeout = cleanupTimeout.Max
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if key.ofCohorts {
 		r.removeAsCohort(ctx, store)
