@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync/atomic"
@@ -19,16 +18,19 @@ const (
 	shortPageMax = 10
 	// The width of a cohort is the number of changes from which it takes no further read.
 	widthMin   = cardoutbox.PageUnits / 2
-	widthFirst = 2 * cardoutbox.PageUnits
+	widthFirst = cardoutbox.PageUnits
 	widthMax   = 4 * cardoutbox.PageUnits
 	// A cohort also takes no further read once it has this many tenants or bytes.
 	cohortTenantsMax = 6 * cardoutbox.PageUnits
 	cohortBytesMax   = 1 * mib
 	// cohortTime is how long a cohort should take. A slower database gets narrower cohorts.
 	cohortTime = time.Second
+	// widthMaxAge is how long a measured width is trusted. The next backlog may follow an outage, and find a slower database.
+	widthMaxAge = 30 * time.Second
 )
 
-// cohortPatience is how long the next cohort waits at most, because many tenants may be blocked (T6).
+// cohortPatience is how long the next cohort waits for one that takes no step, because many tenants may be blocked (T6).
+// It waits up to Max for one that is only slow.
 var cohortPatience = batch.Limit{Commands: 20, Min: 3 * cohortTime / 2, Max: 10 * time.Second}
 
 // gathering has the pages of the latest reads, which begin together.
@@ -54,11 +56,13 @@ func (g *gathering[E]) reaches(width int) bool {
 
 // progress counts the weight of a cohort's pages that have ended.
 type progress struct {
+	cohort batch.Cohort
 	weight int
 	began  time.Time
 	ended  atomic.Int64
-	// mostly is closed once three quarters of the weight have ended.
+	// mostly is closed once three quarters of the weight have ended. took is set before that.
 	mostly chan struct{}
+	took   time.Duration
 }
 
 func newProgress(weight int) *progress {
@@ -69,27 +73,69 @@ func (p *progress) add(weight int) {
 	most := p.weight - p.weight/4
 	ended := int(p.ended.Add(int64(weight)))
 	if ended >= most && ended-weight < most {
+		p.took = time.Since(p.began)
 		close(p.mostly)
+	}
+}
+
+// await reports whether most of the cohort has ended within cohortPatience. store may be nil.
+func (p *progress) await(ctx context.Context, store batch.Timed) bool {
+	for {
+		select {
+		case <-p.mostly:
+			return true
+		default:
+		}
+		sinceBegin := time.Since(p.began)
+		sinceStep := min(time.Since(p.cohort.LatestStep()), sinceBegin)
+		left := min(cohortPatience.On(store)-sinceStep, cohortPatience.Max-sinceBegin)
+		if left <= 0 || ctx.Err() != nil {
+			return false
+		}
+		select {
+		case <-p.mostly:
+		case <-time.After(left):
+		case <-ctx.Done():
+		}
 	}
 }
 
 // cohortPace adapts the width of a queue's cohorts to the database. The zero value is ready.
 type cohortPace struct {
-	adapted int
+	// latest is the cohort that the next one waits for; nil if there is none.
+	latest *progress
+	// adapted is the width that suited the cohort that began at adaptedAt.
+	adapted   int
+	adaptedAt time.Time
 }
 
-func (c *cohortPace) width() int { return cmp.Or(c.adapted, widthFirst) }
+func (c *cohortPace) width() int {
+	if time.Since(c.adaptedAt) > widthMaxAge {
+		return widthFirst
+	}
+	return c.adapted
+}
 
-// await waits for most of a cohort, and chooses the next width by the time that has taken. store may be nil.
-func (c *cohortPace) await(ctx context.Context, cohort *progress, store batch.Timed) {
-	if cohort.weight < widthMin {
+// begin returns the progress of a new cohort.
+func (c *cohortPace) begin(weight int) *progress {
+	cohort := newProgress(weight)
+	if weight >= widthMin {
+		c.latest = cohort
+	}
+	return cohort
+}
+
+// await waits for most of the latest cohort, and chooses the next width by the time that has taken. store may be nil.
+func (c *cohortPace) await(ctx context.Context, store batch.Timed) {
+	cohort := c.latest
+	if cohort == nil {
 		return
 	}
-	select {
-	case <-cohort.mostly:
-	case <-time.After(cohortPatience.On(store)):
-	case <-ctx.Done():
+	c.latest = nil
+	fitting := 0
+	if cohort.await(ctx, store) {
+		fitting = int(time.Duration(cohort.weight) * cohortTime / max(cohort.took, time.Millisecond))
 	}
-	fitting := time.Duration(cohort.weight) * cohortTime / max(time.Since(cohort.began), time.Millisecond)
-	c.adapted = min(max(int(fitting), widthMin), widthMax)
+	c.adapted = max(min(fitting, 2*c.width(), widthMax), widthMin)
+	c.adaptedAt = cohort.began
 }

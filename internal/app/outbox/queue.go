@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/base/task"
@@ -47,9 +46,13 @@ type outcome struct {
 type tenantPage[E any] struct {
 	tenantID string
 	entries  []E
+	waited   *backlog
 	// inBacklog is set if the pass has had a full read, and cut if that may have ended within the tenant's documents.
 	inBacklog, cut bool
-	readAt         time.Time
+	// preferred is set if the replicas divide the tenants, and this one is the tenant's. left is set if another one is, and
+	// this one doesn't send the page.
+	preferred, left bool
+	readAt          time.Time
 	// bytes is the size of the documents.
 	bytes int
 	// weight is what the page adds to the width of its cohort.
@@ -123,6 +126,7 @@ func (q *queue[E]) pass(ctx context.Context, active map[string]bool, except []st
 	var gathered gathering[E]
 	defer q.beginAll(ctx, &gathered)
 	for after := (*string)(nil); ; {
+		q.pace.await(ctx, storeports.Timed(q.reader.events.Store))
 		q.mu.Lock()
 		busy := slices.AppendSeq(slices.Clone(except), maps.Keys(q.busy))
 		q.mu.Unlock()
@@ -145,8 +149,7 @@ func (q *queue[E]) pass(ctx context.Context, active map[string]bool, except []st
 				continue
 			}
 			active[tenantID] = true
-			page := q.newPage(tenantID, byTenant[tenantID])
-			page.inBacklog = paged
+			page := q.newPage(tenantID, byTenant[tenantID], paged)
 			page.cut = full && tenantID == q.tenantOf(&entries[len(entries)-1])
 			gathered.add(page)
 		}
@@ -154,20 +157,27 @@ func (q *queue[E]) pass(ctx context.Context, active map[string]bool, except []st
 			return paged, nil
 		}
 		if !q.together || gathered.reaches(q.pace.width()) {
-			q.pace.await(ctx, q.beginAll(ctx, &gathered), storeports.Timed(q.reader.events.Store))
+			q.beginAll(ctx, &gathered)
 		}
 		after = &last
 	}
 }
 
 // newPage returns the page for a tenant's documents. A long page has no weight, so that no other tenant waits for its end
-// (T6). Neither has the page of another replica's tenant, which is rarely sent.
-func (q *queue[E]) newPage(tenantID string, entries []E) tenantPage[E] {
-	page := tenantPage[E]{tenantID: tenantID, entries: entries, readAt: q.reader.events.Store.Now()}
+// (T6). Neither has a page that is left to another replica.
+func (q *queue[E]) newPage(tenantID string, entries []E, inBacklog bool) tenantPage[E] {
+	page := tenantPage[E]{tenantID: tenantID, entries: entries, inBacklog: inBacklog, readAt: q.reader.events.Store.Now()}
+	page.waited = cmp.Or(q.backlogs[tenantID], &backlog{servedAt: q.polledAt})
+	q.backlogs[tenantID] = page.waited
 	for i := range entries {
 		page.bytes += len(q.storedOf(&entries[i]))
 	}
-	if q.together && len(entries) <= shortPageMax && q.reader.prefers(tenantID) {
+	if !q.together {
+		return page
+	}
+	page.preferred = q.reader.prefers(tenantID)
+	page.left = !page.preferred && page.waited.isLeft(q.storedOf(&entries[0]), inBacklog, time.Duration(q.pageTook.Load()), page.readAt)
+	if !page.left && len(entries) <= shortPageMax {
 		page.weight = len(entries)
 	}
 	return page
@@ -195,23 +205,19 @@ func (q *queue[E]) positionOf(e *E) string {
 
 // beginAll begins the gathered pages, and empties the gathering. As a cohort, they send one command for each step, and
 // each continues alone if that command fails or stalls (T6).
-func (q *queue[E]) beginAll(ctx context.Context, gathered *gathering[E]) *progress {
-	var cohort batch.Cohort
-	_, begun := cohort.Join(ctx) // the first page waits for the last
+func (q *queue[E]) beginAll(ctx context.Context, gathered *gathering[E]) {
+	ofCohort := q.pace.begin(gathered.weight)
+	_, begun := ofCohort.cohort.Join(ctx) // the first page waits for the last
 	defer begun()
-	ofCohort := newProgress(gathered.weight)
 	for _, page := range gathered.pages {
-		q.begin(ctx, &cohort, page, ofCohort)
+		q.begin(ctx, page, ofCohort)
 	}
 	*gathered = gathering[E]{}
-	return ofCohort
 }
 
 // begin waits for a slot and for the page's bytes, and sends the page in the background.
-func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantPage[E], ofCohort *progress) {
+func (q *queue[E]) begin(ctx context.Context, page tenantPage[E], ofCohort *progress) {
 	tenantID := page.tenantID
-	waited := cmp.Or(q.backlogs[tenantID], &backlog{servedAt: q.polledAt})
-	q.backlogs[tenantID] = waited
 	q.slots <- struct{}{}
 	held := q.pages.Await(ctx, tenantID, page.bytes)
 	q.mu.Lock()
@@ -219,7 +225,7 @@ func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantP
 	q.mu.Unlock()
 	leave := func() {}
 	if q.together {
-		ctx, leave = cohort.Join(ctx)
+		ctx, leave = ofCohort.cohort.Join(ctx)
 	}
 	q.reader.senders.Go(func() {
 		var result outcome
@@ -233,7 +239,7 @@ func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantP
 				<-q.slots
 				ofCohort.add(page.weight)
 			}()
-			result, err = q.serve(ctx, page, waited)
+			result, err = q.serve(ctx, page)
 			return err
 		})
 		if err != nil && ctx.Err() == nil {
@@ -248,16 +254,17 @@ func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantP
 
 // serve sends a page, unless the replicas divide the tenants and it is another one's. The result is shared only if this
 // replica should give way.
-func (q *queue[E]) serve(ctx context.Context, page tenantPage[E], waited *backlog) (result outcome, err error) {
+func (q *queue[E]) serve(ctx context.Context, page tenantPage[E]) (result outcome, err error) {
+	waited := page.waited
 	readAt := page.readAt
 	if err := waited.measure(ctx, q.count, page.tenantID, readAt); err != nil {
 		return result, err
 	}
 	switch {
-	case q.together && q.reader.prefers(page.tenantID):
+	case page.preferred:
 		result, err = q.send(ctx, page.tenantID, page.entries, waited)
 		result.shared = false
-	case q.together && waited.isLeft(q.storedOf(&page.entries[0]), page.inBacklog, time.Duration(q.pageTook.Load()), readAt):
+	case page.left:
 		waited.servedAt = readAt
 		return outcome{shared: true}, nil
 	default:

@@ -47,7 +47,7 @@ func TestCommandsOfABacklogOfManyTenants(t *testing.T) {
 	outbox := changesOf(t, plain)
 	version := 1
 	applyBacklog(t, e, outbox, tenants, version, placed("create", "todo"))
-	require.Len(t, store.cohorts, 1, "the reads share a cohort")
+	require.Len(t, store.cohorts, 2, "the first cohort has one read")
 	wait.Until(t, "a backlog with one command for each step", func() bool {
 		version++
 		counts.take()
