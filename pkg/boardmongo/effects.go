@@ -347,6 +347,9 @@ func (s *Store) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, ste
 	if len(rows) == 0 {
 		return 0, nil
 	}
+	if s.sharesEnding(ctx, rows, step) {
+		return s.endRowsShared(ctx, rows, step)
+	}
 	alike := func(a, b trigger.Effect) int {
 		return cmp.Or(cmp.Compare(a.TenantID, b.TenantID), cmp.Compare(a.State, b.State), cmp.Compare(a.ClaimID, b.ClaimID),
 			a.UpdatedAt.Compare(b.UpdatedAt), a.AnnounceAt.Compare(b.AnnounceAt))
@@ -358,17 +361,7 @@ func (s *Store) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, ste
 		for len(left) > 0 && alike(row, left[0]) == 0 {
 			ids, left = append(ids, left[0].ID), left[1:]
 		}
-		filter := bson.D{
-			{Key: "_id", Value: in(ids)},
-			{Key: "tenant_id", Value: row.TenantID},
-			{Key: "state", Value: row.State},
-			{Key: "claim_id", Value: claimAsRead(row.ClaimID)},
-			{Key: "updated_at", Value: timeAsRead(row.UpdatedAt)},
-			{Key: "announce_at", Value: timeAsRead(row.AnnounceAt)},
-		}
-		if step.Unsent {
-			filter = append(filter, unsent)
-		}
+		filter := append(bson.D{{Key: "_id", Value: in(ids)}, {Key: "tenant_id", Value: row.TenantID}}, rowAsRead(&row, step)...)
 		models = append(models, mongo.NewUpdateManyModel().SetUpdate(update(step)).SetFilter(filter))
 	}
 	res, err := s.bulkWrite(ctx, collEffects, models)
@@ -379,6 +372,20 @@ func (s *Store) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, ste
 		return 0, fmt.Errorf("update %d rows: %w", len(rows), err)
 	}
 	return int(res.MatchedCount), nil
+}
+
+// rowAsRead matches a row that has not changed since it was read, and allows the step.
+func rowAsRead(row *trigger.Effect, step trigger.Step) bson.D {
+	conditions := bson.D{
+		{Key: "state", Value: row.State},
+		{Key: "claim_id", Value: claimAsRead(row.ClaimID)},
+		{Key: "updated_at", Value: timeAsRead(row.UpdatedAt)},
+		{Key: "announce_at", Value: timeAsRead(row.AnnounceAt)},
+	}
+	if step.Unsent {
+		conditions = append(conditions, unsent)
+	}
+	return conditions
 }
 
 // claimAsRead matches the claim id that was read. A missing or damaged id is read as "".
