@@ -19,7 +19,7 @@ import (
 
 // authenticate refuses a call unless it has an active token whose tenant and role allow
 // it. To other callers a tenant looks as if it did not exist. The token is looked up for
-// every call, so a revocation takes effect immediately on every replica.
+// every call or page, so a revocation takes effect immediately on every replica.
 func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) {
 	return func(ctx huma.Context, next func(huma.Context)) {
 		refuse := func(status int, detail string, errs ...error) { _ = huma.WriteErr(api, ctx, status, detail, errs...) }

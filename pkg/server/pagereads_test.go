@@ -4,14 +4,19 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/api"
+	"github.com/triggerd/triggerd/internal/store/declared"
 	"github.com/triggerd/triggerd/internal/store/pagereads"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func (c *countedTenant) openPage(token, page string) answer {
@@ -57,4 +62,29 @@ func TestAPageReadsWhatItHasWritten(t *testing.T) {
 	require.Equal(t, http.StatusNotFound, call(http.MethodGet, "bots/second", ""))
 	require.Equal(t, http.StatusCreated, call(http.MethodPost, "bots", `{"name":"second","url":"https://bot.example/"}`))
 	require.Equal(t, http.StatusOK, call(http.MethodGet, "bots/second", ""))
+}
+
+func TestAPageFindsAListThatABoardChangeHasReplaced(t *testing.T) {
+	t.Parallel()
+	c := startCountedTenant(t, 1, 2)
+	declare := func(version int64) {
+		people := []tracker.BoardPerson{{ID: fmt.Sprint("replaced-", version), Name: t.Name()}}
+		change := tracker.BoardChange{Board: "other", Version: version, Columns: []tracker.Column{{ID: "todo"}}, People: people}
+		_, err := engine.ApplyBoardChange(t.Context(), c.store, engine.NewBoard(c.store, zerolog.Nop()), "counted", change)
+		require.NoError(t, err)
+	}
+	declare(1)
+	page := pagereads.Begin(t.Context())
+	defer pagereads.End(page)
+	boards, err := c.store.Boards().List(t.Context(), "counted")
+	require.NoError(t, err)
+	other := slices.IndexFunc(boards, func(b tracker.Board) bool { return b.Name() == "other" })
+	board, err := c.store.Boards().Get(page, "counted", boards[other].ID)
+	require.NoError(t, err)
+	board.Declared.People.Digest += "-uncached"
+
+	declare(2)
+	list, err := declared.Read(page, c.store, board, declared.OfPeople)
+	require.NoError(t, err)
+	require.NotNil(t, list)
 }

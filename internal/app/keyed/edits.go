@@ -137,8 +137,8 @@ func (x *application) edited(ctx context.Context, card *tracker.Card) (*tracker.
 	if c.RemoveDue {
 		edit.Due = new("")
 	}
-	edit = withRoom(board.WithOneAssignee(edit, card), card, c.State)
-	_, err = board.WithGroups(edit).Apply(card)
+	edit = board.WithOneAssignee(edit, card)
+	_, err = withRoom(board.WithGroups(edit), card, c.State).Apply(card)
 	switch {
 	case len(card.Labels) > tracker.LabelsMax:
 		return nil, nil, tracker.Fieldf("add_labels", "a card can have at most %d labels", tracker.LabelsMax)

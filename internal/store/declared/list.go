@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/store/pagereads"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -123,6 +124,7 @@ func Read(ctx context.Context, store trigger.Tables, board *tracker.Board, kind 
 		if !errors.Is(err, tracker.ErrNotFound) {
 			return nil, wrap(err)
 		}
+		pagereads.End(ctx) // a page would get the board that it has read before
 		current, err := store.Boards().Get(ctx, board.TenantID, board.ID)
 		if err != nil {
 			return nil, wrap(err)
