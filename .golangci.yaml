@@ -248,7 +248,7 @@ linters:
             - {pkg: github.com/alecthomas/kong, desc: flags belong to internal/cli}
         # Drivers and I/O.
         stores-by-their-ports:
-          files: ["**/internal/**", "**/pkg/**", "!**/internal/{cli,testing,tools}/**", "!**/pkg/{boardmem,boardmongo}/**", "!**/internal/store/{archive,bsondoc}/*.go", "!$test"]
+          files: ["**/internal/**", "**/pkg/**", "!**/internal/{cli,testing,tools}/**", "!**/pkg/{boardmem,boardmongo}/**", "!**/internal/store/{archive,bsondoc,pagereads}/*.go", "!$test"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/boardmongo, desc: only the command line chooses a store}
@@ -373,6 +373,8 @@ linters:
         linters: [gosec, noctx, unparam]
       - path: internal/tools/runtests/links\.go
         text: G302|G703 # it copies programs, at paths that the go command and runtests choose
+      - path: internal/web/
+        text: is unused for linter "gosec" # its taint analysis doesn't reach these handlers in every run
       - path: internal/runner/deliver/
         text: could remove embedded field "state" # the selector marks a transition
       - path: internal/testing/servertest/store\.go

@@ -76,8 +76,8 @@ func TestT6_ResentEndingsOfRowsCountOnce(t *testing.T) {
 			time.Sleep(20 * time.Millisecond) // only the order of the statements depends on this
 		}
 		ended, err := s.EffectUpdateMany(ctx, rows[i], endTimer(s.Now()))
-		assert.NoError(t, err)
 		assert.Equal(t, 3, ended)
+		assert.NoError(t, err)
 		if i == 0 {
 			assert.NoError(t, session.AbortTransaction(t.Context()))
 		}

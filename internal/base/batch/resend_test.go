@@ -2,7 +2,8 @@ package batch_test
 
 import (
 	"context"
-	"fmt"
+	"errors"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -52,7 +53,7 @@ func inCohort(ctx context.Context, n int, f func(ctx context.Context, tenant str
 		ctx, leave := cohort.Join(ctx)
 		members.Go(func() {
 			defer leave()
-			f(ctx, fmt.Sprint(i))
+			f(ctx, strconv.Itoa(i))
 		})
 	}
 	begun()
@@ -90,6 +91,7 @@ func TestT6_HangingResentCallsMakeRoomForOthers(t *testing.T) {
 }
 
 func TestACohortOnASlowDatabaseGivesItsCommandsMoreTime(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name        string
 		read, write time.Duration
@@ -104,11 +106,10 @@ func TestACohortOnASlowDatabaseGivesItsCommandsMoreTime(t *testing.T) {
 				reads := &database{takes: c.read}
 				writes := &database{takes: c.write}
 				inCohort(t.Context(), 3, func(ctx context.Context, tenant string) {
-					_, err := reads.group.Do(ctx, "key", tenant, "read", reads.send)
-					assert.NoError(t, err)
-					got, err := writes.group.Do(ctx, "key", tenant, "write", writes.send)
-					assert.NoError(t, err)
+					_, readErr := reads.group.Do(ctx, "key", tenant, "read", reads.send)
+					got, writeErr := writes.group.Do(ctx, "key", tenant, "write", writes.send)
 					assert.Equal(t, c.want, got)
+					assert.NoError(t, errors.Join(readErr, writeErr))
 				})
 			})
 		})

@@ -116,11 +116,11 @@ func TestW30_EachBusyTenantOfAMediumFleetIsReadWithinFiveChecks(t *testing.T) {
 	addTenants(t, store, "busy", 50, 1, trigger.Effect{State: trigger.StatePending, NotBefore: store.now})
 	check := &ops.Health{Store: store, Served: true, Config: func(context.Context, string) ([]ops.Trouble, error) { return nil, nil }}
 	var late []int64
-	for _, rest := range []time.Duration{61, 15, 15, 15, 15, 15, 15} {
+	for _, rest := range []int{61, 15, 15, 15, 15, 15, 15} {
 		totals, err := check.Totals(t.Context())
 		require.NoError(t, err)
 		late = append(late, totals.Problems["waiting"]["critical"])
-		store.now = store.now.Add(rest * time.Second)
+		store.now = store.now.Add(time.Duration(rest) * time.Second)
 	}
 	require.Equal(t, []int64{0, 10, 20, 30, 40, 50, 50}, late)
 }
