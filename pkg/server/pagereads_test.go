@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/store/declared"
+	lists "github.com/triggerd/triggerd/internal/store/declared"
 	"github.com/triggerd/triggerd/internal/store/pagereads"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -84,7 +84,7 @@ func TestAPageFindsAListThatABoardChangeHasReplaced(t *testing.T) {
 	board.Declared.People.Digest += "-uncached"
 
 	declare(2)
-	list, err := declared.Read(page, c.store, board, declared.OfPeople)
+	list, err := lists.Read(page, c.store, board, lists.OfPeople)
 	require.NoError(t, err)
 	require.NotNil(t, list)
 }
