@@ -2,6 +2,7 @@ package boardmongo_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -77,9 +78,9 @@ func TestT6_ResentEndingsOfRowsCountOnce(t *testing.T) {
 		}
 		ended, err := s.EffectUpdateMany(ctx, rows[i], endTimer(s.Now()))
 		assert.Equal(t, 3, ended)
-		assert.NoError(t, err)
 		if i == 0 {
-			assert.NoError(t, session.AbortTransaction(t.Context()))
+			err = errors.Join(err, session.AbortTransaction(t.Context()))
 		}
+		assert.NoError(t, err)
 	})
 }
