@@ -207,7 +207,7 @@ func followBackupAndUpgradePages(t *testing.T, p boardmongo.Params) {
 		commands := regexp.MustCompile("(?m)(?:^ *|`)(triggerd [a-z][^`\n]*)").FindAllStringSubmatch(steps, -1)
 		require.NotEmpty(t, commands)
 		for _, c := range commands {
-			if c[1] != "triggerd backup" { // the page only mentions it
+			if c[1] != "triggerd backup" && c[1] != "triggerd bots run" { // these are names of commands, and no steps
 				run(c[1])
 			}
 		}
