@@ -78,6 +78,9 @@ func TestW17_RestoreBesideAnApplication(t *testing.T) {
 		s.backUp()
 		s.app.put("left", "todo")
 		wait.Until(t, "the move is applied", func() bool { return s.copyOf("left").Column == "todo" })
+		if s.database != nil { // a move that stayed in the outbox would outlast the restore
+			wait.Until(t, "the outbox is empty", func() bool { return s.mongosh(backupPage, "countDocuments") == "0" })
+		}
 
 		printed := s.restore()
 		assert.Contains(t, printed, "Timers and sweeps of keyed cards that the pause holds: 2. Those that are due, and may have fired since the backup: 2")
