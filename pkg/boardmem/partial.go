@@ -1,6 +1,7 @@
 package boardmem
 
 import (
+	"cmp"
 	"reflect"
 	"strings"
 	"sync"
@@ -50,14 +51,14 @@ func (f fieldSet) assign(to, from reflect.Value) {
 // indexesByType has the result of fieldIndexes for each type.
 var indexesByType sync.Map
 
-// fieldIndexes returns the stored fields of a struct, by JSON name.
+// fieldIndexes returns the stored fields of a struct, by their stored names.
 func fieldIndexes(t reflect.Type) map[string][]int {
 	if have, ok := indexesByType.Load(t); ok {
 		return have.(map[string][]int)
 	}
 	indexes := make(map[string][]int)
 	for _, field := range reflect.VisibleFields(t) {
-		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" && name != "-" {
+		if name, _, _ := strings.Cut(cmp.Or(field.Tag.Get("bson"), field.Tag.Get("json")), ","); name != "" && name != "-" {
 			indexes[name] = field.Index
 		}
 	}

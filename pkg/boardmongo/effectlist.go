@@ -17,13 +17,13 @@ import (
 )
 
 // withoutBodies leaves out the request bodies, withoutSnapshots also the cards that the
-// rows' events saw, except for the title: a page may have thousands of rows.
+// rows' events saw, except for the title and the display name: a page may have thousands of rows.
 var (
 	withoutBodies    = bson.D{{Key: "plan", Value: 0}, {Key: "rendered", Value: 0}, {Key: "exchanges", Value: 0}}
 	withoutSnapshots = func() bson.D {
 		out := append(slices.Clone(withoutBodies), bson.E{Key: "event.before", Value: 0}, bson.E{Key: "event.body", Value: 0})
 		for _, f := range reflect.VisibleFields(reflect.TypeFor[tracker.Snapshot]()) {
-			if name, _, _ := strings.Cut(cmp.Or(f.Tag.Get("bson"), f.Tag.Get("json")), ","); name != "title" {
+			if name, _, _ := strings.Cut(cmp.Or(f.Tag.Get("bson"), f.Tag.Get("json")), ","); name != "title" && name != "display_name" {
 				out = append(out, bson.E{Key: "event.after." + name, Value: 0})
 			}
 		}

@@ -310,7 +310,7 @@ func (b *suite) TestPagesOfRowsHoldNoSnapshots(t *testing.T) {
 	row := effect(1, lane, b.store.Now())
 	row.CardID = "c1"
 	row.Event = trigger.Event{TenantID: tenant, Seq: 1, BoardEvent: tracker.BoardEvent{
-		Kind: tracker.KindMoved, CardID: "c1", Before: &tracker.Snapshot{Title: "old"}, After: &tracker.Snapshot{Title: "new", Labels: []string{"bug"}, Rev: 2},
+		Kind: tracker.KindMoved, CardID: "c1", Before: &tracker.Snapshot{Title: "old"}, After: &tracker.Snapshot{Title: "new", DisplayName: "NW-1", Labels: []string{"bug"}, Rev: 2},
 	}}
 	b.materialize(t, row)
 	for _, state := range []trigger.State{"", trigger.StatePending, trigger.StateDiscarded} {
@@ -322,13 +322,13 @@ func (b *suite) TestPagesOfRowsHoldNoSnapshots(t *testing.T) {
 		require.NoError(t, err)
 		ofCard, err := b.store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, CardIDs: []string{"c1"}, Limit: 10})
 		require.NoError(t, err)
-		fields, err := b.store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, CardIDs: []string{"c1"}, Limit: 10, Fields: []string{"event.kind", "event.after.title"}})
+		fields, err := b.store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, CardIDs: []string{"c1"}, Limit: 10, Fields: []string{"event.kind", "event.after.title", "event.after.display_name"}})
 		require.NoError(t, err)
 		for _, rows := range [][]trigger.Effect{page, ofCard, fields} {
 			require.Len(t, rows, 1, state)
 			require.Equal(t, tracker.KindMoved, rows[0].Event.Kind)
 			require.Nil(t, rows[0].Event.Before)
-			require.Equal(t, &tracker.Snapshot{Title: "new"}, rows[0].Event.After, "only the title, for lists")
+			require.Equal(t, &tracker.Snapshot{Title: "new", DisplayName: "NW-1"}, rows[0].Event.After, "only what lists call the card")
 		}
 	}
 	got := b.row(t, row.ID)
