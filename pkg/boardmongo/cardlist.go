@@ -119,8 +119,12 @@ func cardSpans(p tracker.CardListParams) (spans []bson.D, order bson.D) {
 	if p.After.Position == "" {
 		at, others = none, bson.E{Key: "position", Value: exists}
 	}
-	span(board, column, at, beyond("id", p.After.ID))
-	if p.After.Position != "" || !p.Backward {
+	switch {
+	case p.After.Position == tracker.PositionLast && !p.Backward: // the column has no further card
+	case p.After.Position == "" && p.Backward:
+		span(board, column, at, beyond("id", p.After.ID))
+	default:
+		span(board, column, at, beyond("id", p.After.ID))
 		span(board, column, others)
 	}
 	if p.Backward && p.After.Position != "" {

@@ -38,6 +38,9 @@ type CardListParams struct {
 	Limit    int
 }
 
+// PositionLast sorts after every position of a card. A list that begins after it skips the rest of its column.
+const PositionLast = "~"
+
 // CardKey is the place of a card in a list.
 type CardKey struct {
 	BoardID  string `json:"b"`

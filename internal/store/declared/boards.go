@@ -10,12 +10,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-const (
-	// retiredColumnsMax limits RetiredColumns, because an application may use any number of unknown ids.
-	retiredColumnsMax = 100
-	// lastPosition sorts after every position of a card.
-	lastPosition = "~"
-)
+// retiredColumnsMax limits RetiredColumns, because an application may use any number of unknown ids.
+const retiredColumnsMax = 100
 
 // ReadBoards returns some boards by id, without the missing ones. ids may repeat, or be empty. A tenant can have a thousand
 // boards, so the work on a card's change uses this instead of a list.
@@ -50,7 +46,7 @@ func RetiredColumns(ctx context.Context, cards tracker.CardStore, board *tracker
 		if board.Column(id) == nil {
 			retired = append(retired, columnOf(board, id))
 		}
-		p.After = &tracker.CardKey{BoardID: board.ID, ColumnID: id, Position: lastPosition}
+		p.After = &tracker.CardKey{BoardID: board.ID, ColumnID: id, Position: tracker.PositionLast}
 	}
 	return slices.Clip(retired), nil
 }
