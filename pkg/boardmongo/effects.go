@@ -96,8 +96,9 @@ func dueFilter(p trigger.ClaimParams, state trigger.State) bson.D {
 // the others.
 func (s *Store) findRows(ctx context.Context, filter bson.D, opts ...options.Lister[options.FindOptions]) ([]trigger.Effect, error) {
 	var previous trigger.Event
+	var scratch doc[trigger.Effect]
 	return findEach(ctx, s, collEffects, filter, func(cur *mongo.Cursor) (trigger.Effect, error) {
-		row := decodeRow(cur.Current)
+		row := decodeRowIn(&scratch, cur.Current)
 		shareTexts(&row.Event, &previous)
 		previous = row.Event
 		return row, nil
@@ -105,9 +106,12 @@ func (s *Store) findRows(ctx context.Context, filter bson.D, opts ...options.Lis
 }
 
 // decodeRow decodes a row. Its id is only in the key.
-func decodeRow(raw bson.Raw) trigger.Effect {
-	var d doc[trigger.Effect]
-	if err := bsondoc.Unmarshal(raw, &d); err != nil {
+func decodeRow(raw bson.Raw) trigger.Effect { return decodeRowIn(new(doc[trigger.Effect]), raw) }
+
+// decodeRowIn is decodeRow for a list, which reuses d for all its rows.
+func decodeRowIn(d *doc[trigger.Effect], raw bson.Raw) trigger.Effect {
+	*d = doc[trigger.Effect]{}
+	if err := bsondoc.Unmarshal(raw, d); err != nil {
 		d.V = damagedRow(raw, err)
 	}
 	d.V.ID, _ = raw.Lookup("_id").StringValueOK()

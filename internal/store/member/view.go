@@ -91,7 +91,10 @@ func (v View) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.
 		q.ByMember = true
 	}
 	rows, err := v.Store.EffectList(ctx, q)
-	return each(rows, Row), err
+	for i := range rows { // in place, because a scan has thousands of rows
+		rows[i] = Row(&rows[i])
+	}
+	return rows, err
 }
 
 // EventList implements trigger.EventLog.
