@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"context"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -44,8 +45,8 @@ func (c *StatusCmd) tenants(ctx context.Context, a *call.APIClient, troubles []o
 		}
 	}
 	for i := range page.Items {
-		if page.Items[i].Status != "deleting" {
-			add(page.Items[i].TenantID)
+		if t := &page.Items[i]; t.Status != "deleting" && t.Seq > 0 { // each item of an inbox follows from an event
+			add(t.TenantID)
 		}
 	}
 	return ids, err
@@ -59,8 +60,7 @@ func (c *StatusCmd) sayInboxes(ctx context.Context, a *call.APIClient, troubles 
 		a.Note("The inboxes can't be read: %v", err)
 	}
 	for _, tenant := range tenants {
-		var inbox ops.Inbox
-		_, err := a.Get(ctx, call.TenantPath(tenant, "inbox"), url.Values{"texts": {"true"}}, &inbox)
+		inbox, err := readInboxItems(ctx, a, tenant)
 		if err != nil {
 			a.Note("The inbox of %s can't be read: %v", tenant, err)
 		}
@@ -75,6 +75,16 @@ func (c *StatusCmd) sayInboxes(ctx context.Context, a *call.APIClient, troubles 
 		}
 	}
 	return troubles, nil
+}
+
+// readInboxItems reads an inbox without its problems, which would repeat the health check. An older server rejects that.
+func readInboxItems(ctx context.Context, a *call.APIClient, tenant string) (inbox ops.Inbox, err error) {
+	path := call.TenantPath(tenant, "inbox")
+	_, err = a.Get(ctx, path, url.Values{"texts": {"true"}, "items_only": {"true"}}, &inbox)
+	if call.IsStatus(err, http.StatusUnprocessableEntity) {
+		_, err = a.Get(ctx, path, url.Values{"texts": {"true"}}, &inbox)
+	}
+	return inbox, err
 }
 
 func (c *StatusCmd) sayItems(a *call.APIClient, tenant string, kind ops.InboxKind, items []ops.InboxItem) error {
