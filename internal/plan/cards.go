@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// cardsPerRead and rowsPerRead bound the memory of a plan.
-	cardsPerRead = 100
+	// cardsPerRead and rowsPerRead bound the memory of a plan, together with bytelimit.Page for whole cards.
+	cardsPerRead = 500
 	rowsPerRead  = 500
 	// unmatchedMax is how many events the plan matches ahead of the tail.
 	unmatchedMax = 1000
@@ -46,7 +46,7 @@ func (t *tenant) eachCard(ctx context.Context, visit func(*seed) (more bool, _ e
 		if t.onlyMatching {
 			page.Cards = slices.DeleteFunc(page.Cards, func(card tracker.Card) bool { return !t.mayStart(&card) })
 		}
-		seeds, err := t.readSeeds(ctx, page.Cards)
+		seeds, err := t.readSeeds(ctx, &page)
 		if err != nil {
 			return nil, err
 		}
@@ -78,8 +78,9 @@ func (t *tenant) listCards(ctx context.Context, after *tracker.CardKey) (page tr
 }
 
 // readSeeds returns a seed for each listed card, by id. It reads events, rows and cards in this order, so that work
-// which the engine advances meanwhile is in at least one of them.
-func (t *tenant) readSeeds(ctx context.Context, listed []tracker.Card) (map[string]*seed, error) {
+// which the engine advances meanwhile is in at least one of them. It shortens the page if its cards are too large.
+func (t *tenant) readSeeds(ctx context.Context, page *tracker.CardPage) (map[string]*seed, error) {
+	listed := page.Cards
 	seeds := make(map[string]*seed, len(listed))
 	for i := range listed {
 		seeds[listed[i].ID] = &seed{}
@@ -100,9 +101,19 @@ func (t *tenant) readSeeds(ctx context.Context, listed []tracker.Card) (map[stri
 			ids = append(ids, card.ID)
 		}
 	}
-	cards, err := board.ReadCards(ctx, t.Store, t.TenantID, ids)
+	if len(ids) == 0 {
+		return seeds, nil
+	}
+	cards, n, err := bytelimit.FirstCards(ctx, t.Store, t.TenantID, ids)
 	for _, card := range cards {
-		seeds[card.ID].card = card
+		if !card.Deleted {
+			seeds[card.ID].card = card
+		}
+	}
+	if n < len(ids) {
+		last := slices.IndexFunc(listed, func(card tracker.Card) bool { return card.ID == ids[n-1] })
+		page.Cards = listed[:last+1]
+		page.Next = listed[last].Key()
 	}
 	return seeds, err
 }
