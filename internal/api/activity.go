@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/engine/maintenance"
@@ -38,8 +39,19 @@ func newReplica(r *trigger.Replica, now time.Time) Replica {
 func (a *API) registerActivity(api *routeTable) {
 	a.registerTriggerWork(api)
 	few := newCallLimit(4, false)
-	onGet(api, "/v1/tenants/{tenant}/overview", func(ctx context.Context, in *struct{ TenantInput }) (*one[ops.Overview], error) {
-		out, err := ops.ReadOverview(ctx, a.Store, in.Tenant)
+	onGet(api, "/v1/tenants/{tenant}/overview", func(ctx context.Context, in *struct {
+		TenantInput
+		Week bool `query:"week" doc:"also count the last seven days' launches of each bot that reports no runs"`
+	},
+	) (_ *one[ops.Overview], err error) {
+		var bots []trigger.Bot
+		if in.Week {
+			if bots, err = a.Store.Bots().List(ctx, in.Tenant); err != nil {
+				return nil, a.fail(err)
+			}
+		}
+		bots = slices.DeleteFunc(bots, func(b trigger.Bot) bool { return b.KnowsRuns() })
+		out, err := ops.ReadOverviewWithBots(ctx, a.Store, in.Tenant, bots)
 		if err != nil {
 			return nil, a.fail(err)
 		}

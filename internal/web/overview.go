@@ -5,6 +5,7 @@ import (
 	"html/template"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/api"
@@ -45,16 +46,17 @@ func (p *Pages) overview(c *call) (*page, error) {
 		return nil, err
 	}
 	data := &overviewData{Work: work, TitleOf: c.titleOf}
-	if data.Sent, err = c.sentToBots(); err != nil {
-		return nil, err
-	}
 	if data.Sweeps, err = c.sweeps(""); err != nil {
 		return nil, err
 	}
 	if _, err := c.api.Get(c.Context(), c.path("stats", "day"), nil, &data.Day); err != nil {
 		return nil, err
 	}
-	if _, err := c.api.Get(c.Context(), c.path("overview"), nil, &data.Overview); err != nil {
+	withWeek := url.Values{"week": {strconv.FormatBool(!c.isFetch())}} // a live update leaves it out, like workStats
+	if _, err := c.api.Get(c.Context(), c.path("overview"), withWeek, &data.Overview); err != nil {
+		return nil, err
+	}
+	if data.Sent, err = c.sentToBots(data.Week); err != nil {
 		return nil, err
 	}
 	var later api.Page[api.Effect]

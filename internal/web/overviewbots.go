@@ -13,24 +13,16 @@ type sentTo struct {
 	Accepted, Failed int
 }
 
-// sentToBots returns nothing for a live update, like workStats.
-func (c *call) sentToBots() (sent []sentTo, err error) {
-	if c.isFetch() {
+// sentToBots returns the weeks of the bots that the visitor's pages list.
+func (c *call) sentToBots(weeks []ops.BotWeek) (sent []sentTo, err error) {
+	if len(weeks) == 0 {
 		return nil, nil
 	}
 	bots, err := c.bots()
-	if bots = slices.DeleteFunc(bots, func(b api.Bot) bool { return b.KnowsRuns() }); len(bots) == 0 {
-		return nil, err
-	}
-	var health api.BotsHealth
-	if _, err := c.api.Get(c.Context(), c.path("bot-health"), nil, &health); err != nil {
-		return nil, err
-	}
-	for _, b := range bots {
-		if i := slices.IndexFunc(health.Items, func(h ops.BotHealth) bool { return h.Bot == b.Name }); i >= 0 {
-			sum := total(health.Items[i].Days)
-			sent = append(sent, sentTo{b.Name, sum.Launches - sum.Failed, sum.Failed})
+	for _, week := range weeks {
+		if slices.ContainsFunc(bots, func(b api.Bot) bool { return b.Name == week.Bot }) {
+			sent = append(sent, sentTo{week.Bot, week.Launches - week.Failed, week.Failed})
 		}
 	}
-	return sent, nil
+	return sent, err
 }

@@ -7,7 +7,8 @@ import (
 	"sync"
 )
 
-// View is a named set of a row's fields, for EffectQuery.Select. Each view but ViewRecord, ViewClaim and ViewDelay includes ViewStatus.
+// View is a named set of a row's fields, for EffectQuery.Select. Each view but ViewRecord, ViewClaim, ViewDelay,
+// ViewTitle and ViewOutcome includes ViewStatus.
 type View int
 
 const (
@@ -33,10 +34,14 @@ const (
 	ViewDelay
 	// ViewStorm is ViewSummary with the issue that the card follows.
 	ViewStorm
+	// ViewTitle has the title and the display name of a row's card, and what a list's filter reads. It is for searches.
+	ViewTitle
+	// ViewOutcome has a row's job, state and outcome, and when the row was accepted and last written.
+	ViewOutcome
 )
 
 // viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus, ViewRecord,
-// ViewClaim and ViewDelay.
+// ViewClaim, ViewDelay, ViewTitle and ViewOutcome.
 var viewFields = sync.OnceValue(func() [][]string {
 	summary := withoutLarge("history", "run.replies", "run.progress", "run.work.uncommitted_files", "run.work.notes")
 	return [][]string{
@@ -55,6 +60,8 @@ var viewFields = sync.OnceValue(func() [][]string {
 			"id", "tenant_id", "kind", "lane", "state", "subscription_id", "bot_id", "projection_id", "hook_id", "launch_id", "cue.moment", "event.kind",
 			"order_key", "slot", "errors", "failing_since", "busy", "updated_at",
 		},
+		ViewTitle:   {"event.after.title", "event.after.display_name", "state", "reason", "subscription_id", "bot_id", "updated_at", "errors"},
+		ViewOutcome: {"kind", "lane", "hook_id", "launch_id", "cue.moment", "event.kind", "state", "outcome", "updated_at", "done_at", "run.started_at"},
 		ViewClaim:   {"lane", "slot", "not_before"},
 		ViewSummary: summary,
 		ViewStorm:   append(slices.Clone(summary), "event.after.external"),

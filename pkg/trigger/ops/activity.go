@@ -170,9 +170,9 @@ func newestIn(ctx context.Context, store trigger.Store, tenantID string, state t
 	return store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, Newest: true, Limit: limit}.Select(view))
 }
 
-// countedFrom returns the time of the oldest launch in latest; nil if none is missing.
-func (a *activity) countedFrom() *time.Time {
-	if a.complete {
+// countedFrom returns the time of the oldest launch in latest; nil if none of a recent span is missing.
+func (a *activity) countedFrom(span time.Duration) *time.Time {
+	if a.complete || a.latest[len(a.latest)-1].createdAt.Before(a.now.Add(-span)) {
 		return nil
 	}
 	return &a.latest[len(a.latest)-1].createdAt
@@ -246,16 +246,18 @@ func (a *activity) launches(ctx context.Context, botID string, after, until time
 	return c, nil
 }
 
-// usage sums the usage of the launches that were created within the span of readActivity.
+// usage sums the usage of the launches that were created within a span, which is at most that of readActivity.
 func (a *activity) usage(ctx context.Context, span time.Duration) (sum *trigger.UsageSum, err error) {
 	if a.counter != nil {
 		return a.counter.UsageSum(ctx, a.tenantID, a.now.Add(-span), activityUsage)
 	}
 	for i := range a.latest {
-		sum = sum.With(a.latest[i].usage)
+		if !a.latest[i].createdAt.Before(a.now.Add(-span)) {
+			sum = sum.With(a.latest[i].usage)
+		}
 	}
 	if sum != nil {
-		sum.AtLeast = !a.complete
+		sum.AtLeast = a.countedFrom(span) != nil
 	}
 	return sum, nil
 }
@@ -279,11 +281,27 @@ type Overview struct {
 	Hours        []Period          `json:"hours" doc:"the last 24 hours, the latest last"`
 	CountedFrom  *time.Time        `json:"counted_from,omitempty" doc:"set if there were too many launches to count them all: the hours are counted from here on"`
 	Usage        *trigger.UsageSum `json:"usage,omitempty" doc:"what the launches of the last 24 hours have used of their models; absent if none has reported it"`
+	Week         []BotWeek         `json:"week,omitempty" doc:"on request: the last seven days of each bot that reports no runs, by name"`
+}
+
+// BotWeek is the sum of a BotHealth's days.
+type BotWeek struct {
+	Bot string `json:"bot"`
+	Period
 }
 
 // ReadOverview returns the overview of a tenant.
 func ReadOverview(ctx context.Context, store trigger.Store, tenantID string) (*Overview, error) {
-	a, err := readActivity(ctx, store, tenantID, overviewHours*time.Hour, nil)
+	return ReadOverviewWithBots(ctx, store, tenantID, nil)
+}
+
+// ReadOverviewWithBots is ReadOverview with the Week of some bots, which it counts from the same rows.
+func ReadOverviewWithBots(ctx context.Context, store trigger.Store, tenantID string, bots []trigger.Bot) (*Overview, error) {
+	span := overviewHours * time.Hour
+	if len(bots) > 0 {
+		span = botSpan
+	}
+	a, err := readActivity(ctx, store, tenantID, span, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -309,7 +327,14 @@ func ReadOverview(ctx context.Context, store trigger.Store, tenantID string) (*O
 			o.WaitingSince = &due
 		}
 	}
-	o.CountedFrom = a.countedFrom()
+	for i := range bots {
+		periods, err := a.periods(ctx, 1, botSpan, bots[i].ID)
+		if err != nil {
+			return nil, err
+		}
+		o.Week = append(o.Week, BotWeek{bots[i].Name(), periods[0]})
+	}
+	o.CountedFrom = a.countedFrom(overviewHours * time.Hour)
 	if o.Usage, err = a.usage(ctx, overviewHours*time.Hour); err != nil {
 		return nil, err
 	}

@@ -94,11 +94,11 @@ func (q *question) byWait(ctx context.Context) (bool, error) {
 	if !q.sub.Waits() || q.h.card == nil {
 		return false, nil
 	}
-	rows, err := q.store.EffectList(ctx, trigger.EffectQuery{TenantID: q.sub.TenantID, CardIDs: []string{q.h.card.ID}, Newest: true, Limit: explainPage})
+	rows, err := q.newestRows(ctx)
 	if err != nil {
 		return false, err
 	}
-	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool {
+	rows = slices.DeleteFunc(slices.Clone(rows), func(row trigger.Effect) bool {
 		return row.SubscriptionID != q.sub.ID || !q.sub.Timer.Owns(&row) || row.Job() == trigger.JobThen
 	})
 	if i := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.State == trigger.StateWaiting }); i >= 0 {

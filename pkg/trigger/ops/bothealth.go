@@ -14,6 +14,7 @@ import (
 const (
 	// botDays is how many days a BotHealth has.
 	botDays = 7
+	botSpan = botDays * 24 * time.Hour
 	// botTimes is how many launches the time of a bot's answers is taken from.
 	botTimes = 25
 )
@@ -56,7 +57,7 @@ type BotHealth struct {
 
 // ReadBotHealth returns the health of a tenant's bots, in their order.
 func ReadBotHealth(ctx context.Context, store trigger.Store, tenantID string, bots []trigger.Bot) ([]BotHealth, error) {
-	a, err := readActivity(ctx, store, tenantID, botDays*24*time.Hour, bots)
+	a, err := readActivity(ctx, store, tenantID, botSpan, bots)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +102,7 @@ func (a *activity) bot(b *trigger.Bot) BotHealth {
 		Bot: b.Name(), State: BotUnknown, MaxRun: b.MaxRunning(), Waiting: a.count(own, trigger.StatePending, trigger.StateWaiting),
 		Running: a.count(own, trigger.StateClaimed, trigger.StateRunning), Reconcile: a.count(own, trigger.StateReconcile),
 	}
-	h.CountedFrom = a.countedFrom()
+	h.CountedFrom = a.countedFrom(botSpan)
 	var accepted time.Time
 	var took []time.Duration
 	for _, row := range a.latest {

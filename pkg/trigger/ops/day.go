@@ -80,7 +80,7 @@ func (d *TriggerDay) countLaunches(ctx context.Context, store trigger.Store, sin
 	}
 	q := trigger.EffectQuery{TenantID: d.sub.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: d.sub.ID}, Limit: statsPage}
 	mayWaitLong := d.sub.Timed() || d.sub.WaitForBlockers || d.sub.Approve
-	complete, err := visitNewest(ctx, store, q.Select(trigger.ViewStatus), activityRows/statsPage, func(row *trigger.Effect) bool {
+	complete, err := visitNewest(ctx, store, q.Select(trigger.ViewOutcome), activityRows/statsPage, func(row *trigger.Effect) bool {
 		if row.Job().ForBot() && row.AcceptedAt().After(since) {
 			d.Launches.N++
 			d.latestID = cmp.Or(d.latestID, row.ID)

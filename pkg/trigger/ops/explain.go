@@ -177,6 +177,9 @@ type cardHistory struct {
 	names  tracker.NameSource
 	// allowance is read if a members' trigger is explained.
 	allowance member.Allowance
+	// rows are the card's newest rows, which the questions about all triggers share. hasRows is set once they are read.
+	rows    []trigger.Effect
+	hasRows bool
 }
 
 // Explain explains a card for one subscription. It returns tracker.ErrNotFound if

@@ -313,11 +313,35 @@ func (q *question) row(ctx context.Context, id string) (*trigger.Effect, error) 
 	return row, err
 }
 
+// newestRows returns the first page of the card's rows. The caller must not change it.
+func (q *question) newestRows(ctx context.Context) (_ []trigger.Effect, err error) {
+	if !q.h.hasRows {
+		q.h.rows, err = q.store.EffectList(ctx, trigger.EffectQuery{TenantID: q.sub.TenantID, CardIDs: []string{q.out.CardID}, Newest: true, Limit: explainPage})
+		q.h.hasRows = err == nil
+	}
+	return q.h.rows, err
+}
+
+// visitRows calls visit with up to q.rows of the card's rows, newest first, until it returns false.
+func (q *question) visitRows(ctx context.Context, visit func(*trigger.Effect) bool) error {
+	rows, err := q.newestRows(ctx)
+	for i := range rows {
+		if !visit(&rows[i]) {
+			return err
+		}
+	}
+	if len(rows) < explainPage || q.rows <= explainPage {
+		return err
+	}
+	older := trigger.EffectQuery{TenantID: q.sub.TenantID, CardIDs: []string{q.out.CardID}, AfterID: rows[len(rows)-1].ID, Limit: explainPage}
+	_, err = visitNewest(ctx, q.store, older.Select(trigger.ViewStatus), q.rows/explainPage-1, visit)
+	return err
+}
+
 // newestRow searches the card's newest rows for one of the subscription.
 func (q *question) newestRow(ctx context.Context) (*trigger.Effect, error) {
 	id := ""
-	query := trigger.EffectQuery{TenantID: q.sub.TenantID, CardIDs: []string{q.out.CardID}, Limit: explainPage}.Select(trigger.ViewStatus)
-	_, err := visitNewest(ctx, q.store, query, q.rows/explainPage, func(row *trigger.Effect) bool {
+	err := q.visitRows(ctx, func(row *trigger.Effect) bool {
 		if row.SubscriptionID == q.sub.ID && row.Job() != trigger.JobProgress && row.Job() != trigger.JobThen {
 			id = row.ID
 		}

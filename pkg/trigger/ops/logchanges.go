@@ -29,8 +29,10 @@ func (x *Explainer) RecentLog(ctx context.Context, tenantID, subscriptionID stri
 	}
 	var rows []trigger.Effect
 	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: sub.ID}, Limit: activityRows}
-	_, err = visitNewest(ctx, x.store, q.Select(trigger.ViewStatus), activityReads, func(row *trigger.Effect) bool {
-		if at, _ := slices.BinarySearchFunc(rows, *row, latestFirst); at < limit && didSomething(row) {
+	_, err = visitNewest(ctx, x.store, q.Select(trigger.ViewOutcome), activityReads, func(row *trigger.Effect) bool {
+		isTooOld := len(rows) == limit && !row.UpdatedAt.After(rows[limit-1].UpdatedAt)
+		if !isTooOld && didSomething(row) {
+			at, _ := slices.BinarySearchFunc(rows, *row, latestFirst)
 			rows = slices.Insert(rows[:min(len(rows), limit-1)], at, *row)
 		}
 		return true

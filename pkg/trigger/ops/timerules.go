@@ -91,8 +91,7 @@ func (q *question) byIdle(ctx context.Context) (bool, error) {
 // A timer can outlast newer rows, which have ended as its duplicates.
 func (q *question) lastChangedRow(ctx context.Context) (*trigger.Effect, error) {
 	var last trigger.Effect
-	query := trigger.EffectQuery{TenantID: q.sub.TenantID, CardIDs: []string{q.out.CardID}, Limit: explainPage}.Select(trigger.ViewStatus)
-	_, err := visitNewest(ctx, q.store, query, q.rows/explainPage, func(row *trigger.Effect) bool {
+	err := q.visitRows(ctx, func(row *trigger.Effect) bool {
 		if row.SubscriptionID == q.sub.ID && row.Job() != trigger.JobThen && row.UpdatedAt.After(last.UpdatedAt) {
 			last = *row
 		}

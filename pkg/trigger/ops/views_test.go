@@ -19,6 +19,9 @@ func TestFields_Activity(t *testing.T) {
 			see(NewExplainer(store).Day(t.Context(), partialrows.Tenant))
 		}
 		see(NewExplainer(w.Store).Stats(t.Context(), partialrows.Tenant, w.Subs))
+		for i := range w.Subs {
+			see(NewExplainer(w.Store).RecentLog(t.Context(), partialrows.Tenant, w.Subs[i].ID, 5))
+		}
 	})
 }
 
