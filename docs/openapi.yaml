@@ -1539,6 +1539,28 @@ components:
         - accepted
         - took_ms
       type: object
+    BotWeek:
+      additionalProperties: false
+      properties:
+        bot:
+          type: string
+        failed:
+          description: how many of them failed and wait for a person
+          format: int64
+          type: integer
+        from:
+          format: date-time
+          type: string
+        launches:
+          description: those that the bot accepted, and those that failed
+          format: int64
+          type: integer
+      required:
+        - bot
+        - from
+        - launches
+        - failed
+      type: object
     BotsHealth:
       additionalProperties: false
       properties:
@@ -7219,6 +7241,11 @@ components:
           description: since when the oldest waiting launch is due
           format: date-time
           type: string
+        week:
+          description: "on request: the last seven days of each bot that reports no runs, by name"
+          items:
+            $ref: "#/components/schemas/BotWeek"
+          type: array
         working:
           $ref: "#/components/schemas/Count"
           description: launches whose bot is at work
@@ -15813,6 +15840,14 @@ paths:
             description: "only effects of this card: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id"
             maxLength: 255
             type: string
+        - description: only effects with this text in title or display_name; case is ignored. A page searches 1,000 effects
+          explode: false
+          in: query
+          name: title
+          schema:
+            description: only effects with this text in title or display_name; case is ignored. A page searches 1,000 effects
+            maxLength: 255
+            type: string
         - description: the field next of the previous page
           explode: false
           in: query
@@ -17558,6 +17593,13 @@ paths:
             maxLength: 64
             pattern: ^[A-Za-z0-9_-]+$
             type: string
+        - description: also count the last seven days' launches of each bot that reports no runs
+          explode: false
+          in: query
+          name: week
+          schema:
+            description: also count the last seven days' launches of each bot that reports no runs
+            type: boolean
       responses:
         "200":
           content:

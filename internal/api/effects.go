@@ -283,17 +283,26 @@ func (a *API) effectID(ctx context.Context, in *EffectInput) (string, error) {
 	return "", fmt.Errorf("effect %s: %w", in.Effect, tracker.ErrNotFound)
 }
 
+// effectsList names the list of a tenant's effects in its cursors.
+const effectsList = "effects"
+
 // The limits of reads for one page of effects: rows in a read, and reads.
 const (
 	effectsRead  = 1000
 	effectsReads = 5
 )
 
+// TitleRows is how many rows that pass the other filters a page searches for a title, in at most titleReads reads.
+const (
+	TitleRows  = 1000
+	titleReads = 100
+)
+
 // effectPage reads a page of effects, newest event first. An index serves a filter by card, state
 // or subscription. Other filters are applied here, to a limited number of rows. So the page
 // may be short, and the next one continues from there.
-func (a *API) effectPage(ctx context.Context, p trigger.EffectQuery, cursor string) (*Page[*trigger.Effect], error) {
-	const list = "effects"
+func (a *API) effectPage(ctx context.Context, p trigger.EffectQuery, cursor string, reads int) (*Page[*trigger.Effect], error) {
+	const list = effectsList
 	var err error
 	if p.AfterID, err = readEffectCursor(list, p.TenantID, cursor); err != nil {
 		return nil, err
@@ -311,7 +320,7 @@ func (a *API) effectPage(ctx context.Context, p trigger.EffectQuery, cursor stri
 	if p.EffectFilter != wanted {
 		p.Limit = effectsRead
 	}
-	for range effectsReads {
+	for range reads {
 		rows, err := a.Store.EffectList(ctx, p)
 		if err != nil {
 			return nil, err
@@ -334,6 +343,45 @@ func (a *API) effectPage(ctx context.Context, p trigger.EffectQuery, cursor stri
 	}
 	page.Next = newCursor(list, p.AfterID)
 	return page, nil
+}
+
+// titledPage is effectPage for the rows whose card had a text in its title or display name. No index serves that, so it
+// reads the titles of TitleRows rows, and the rest only of those that match.
+func (a *API) titledPage(ctx context.Context, q trigger.EffectQuery, cursor, text string) (*Page[*trigger.Effect], error) {
+	titles := q.Select(trigger.ViewTitle)
+	titles.Limit = TitleRows
+	scanned, err := a.effectPage(ctx, titles, cursor, titleReads)
+	if err != nil {
+		return nil, err
+	}
+	page := &Page[*trigger.Effect]{Next: scanned.Next}
+	text = tracker.Fold(text)
+	var ids []string
+	for _, row := range scanned.Items {
+		if card := row.Event.After; card == nil || !HasTitle(card.Title, card.DisplayName, text) {
+			continue
+		}
+		if len(ids) == q.Limit {
+			page.Next = newCursor(effectsList, ids[len(ids)-1])
+			break
+		}
+		ids = append(ids, row.ID)
+	}
+	if len(ids) == 0 {
+		return page, nil
+	}
+	rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: q.TenantID, IDs: ids, Newest: true})
+	for i := range rows {
+		if listsRow(q.EffectFilter, &rows[i]) { // it may have changed meanwhile
+			page.Items = append(page.Items, &rows[i])
+		}
+	}
+	return page, err
+}
+
+// HasTitle reports whether a card's title or display name contains a folded text.
+func HasTitle(title, displayName, text string) bool {
+	return strings.Contains(tracker.Fold(title), text) || strings.Contains(tracker.Fold(displayName), text)
 }
 
 // listsRow reports whether a list with the filter has the row. The row of an event for which a trigger could not be
@@ -363,6 +411,7 @@ func (a *API) registerEffects(api *routeTable) {
 		TenantInput
 		FilterInput
 		Card  string `query:"card" maxLength:"255" doc:"only effects of this card: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id"`
+		Title string `query:"title" maxLength:"255" doc:"only effects with this text in title or display_name; case is ignored. A page searches 1,000 effects"`
 		After string `query:"after" maxLength:"500" doc:"the field next of the previous page"`
 		Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
 
@@ -377,7 +426,12 @@ func (a *API) registerEffects(api *routeTable) {
 		if in.Card != "" {
 			q.CardIDs = []string{in.Card}
 		}
-		rows, err := a.effectPage(ctx, q, in.After)
+		var rows *Page[*trigger.Effect]
+		if in.Title == "" {
+			rows, err = a.effectPage(ctx, q, in.After, effectsReads)
+		} else {
+			rows, err = a.titledPage(ctx, q, in.After, in.Title)
+		}
 		if err != nil {
 			return nil, a.fail(err)
 		}

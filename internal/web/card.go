@@ -160,7 +160,7 @@ func (p *Pages) card(c *call) (*page, error) {
 	d.Close = c.to("boards", d.Board)
 	c.setSubject(d.Key == "")
 	d.Editing = c.canEdit() && strings.HasSuffix(c.URL.Path, "/edit")
-	for _, read := range []func(*call) error{d.readBoard, d.readCardAgain, d.readWork, d.readWhys, d.readNext, d.readLog} {
+	for _, read := range []func(*call) error{d.readTriggers, d.readBoard, d.readCardAgain, d.readWork, d.readWhys, d.readNext, d.readLog} {
 		if err := read(c); err != nil {
 			return nil, err
 		}
@@ -178,8 +178,8 @@ func (d *cardPage) readCardAgain(c *call) error {
 	return err
 }
 
-// readBoard reads the columns and what a move to each would start.
-func (d *cardPage) readBoard(c *call) (err error) {
+// readTriggers reads the triggers, and the names that their sentences use.
+func (d *cardPage) readTriggers(c *call) (err error) {
 	if d.words, err = c.vocabulary(); err != nil {
 		return err
 	}
@@ -188,6 +188,11 @@ func (d *cardPage) readBoard(c *call) (err error) {
 		return err
 	}
 	d.titles = c.titlesOf(d.triggers)
+	return nil
+}
+
+// readBoard reads the columns and what a move to each would start.
+func (d *cardPage) readBoard(c *call) (err error) {
 	d.Under, err = c.board(d.Board, url.Values{})
 	if isStatus(err, http.StatusNotFound) {
 		return nil // the board was deleted

@@ -102,7 +102,13 @@ func (w *triggerWhy) explain(visitor *call, s *api.Subscription, card string) er
 		return err
 	}
 	c.setSubject(d.Key == "")
-	if err := d.readBoard(c); err != nil {
+	if err := d.readTriggers(c); err != nil {
+		return err
+	}
+	switch menu, err := c.moves(); {
+	case err == nil:
+		d.Moves = menu.Moves
+	case !isStatus(err, http.StatusNotFound): // the board may be deleted
 		return err
 	}
 	d.triggers = slices.DeleteFunc(d.triggers, func(other api.Subscription) bool { return other.Name != s.Name })

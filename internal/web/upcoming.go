@@ -156,6 +156,7 @@ func (p *Pages) upcoming(c *call) (*page, error) {
 		d.More = len(d.Rows) - upcomingList
 		d.Rows = d.Rows[:upcomingList]
 	}
+	expectCards(c, d.Rows, func(row *upcomingRow) string { return row.Name })
 	return pg, d.readMenus(c)
 }
 

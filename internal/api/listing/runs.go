@@ -150,35 +150,59 @@ func (r *runReader) cards(ctx context.Context) ([]string, error) {
 }
 
 // withFormerCards adds the cards that the newest rows call by the text, because a card may be deleted, archived by
-// its application, or renamed.
-func (r *runReader) withFormerCards(ctx context.Context, ids []string) ([]string, error) {
+// its application, or renamed. If the search ends before the oldest row and without a card, Next continues it.
+func (r *runReader) withFormerCards(ctx context.Context, ids []string) (_ []string, err error) {
+	ids, r.Next, err = r.searchRows(ctx, ids, "")
+	if err == nil && len(ids) == 0 && r.After != "" {
+		ids, r.Next, err = r.searchRows(ctx, nil, r.After)
+	}
+	if len(ids) > titleCards {
+		r.title = tracker.Fold(r.Card)
+		return []string{""}, err
+	}
+	return ids, err
+}
+
+// searchRows adds the cards that the rows after a cursor call by the text. It returns the cursor of the remaining rows.
+func (r *runReader) searchRows(ctx context.Context, ids []string, after string) (_ []string, next string, _ error) {
 	text := tracker.Fold(r.Card)
-	query := url.Values{"bot": {r.Bot}, "subscription": {r.Trigger}, "newer_than": {r.Since}, "limit": {strconv.Itoa(pageRows)}}
-	for read := 0; read < spareReads || (len(ids) == 0 && read < emptyReads); read++ {
+	query := url.Values{"bot": {r.Bot}, "subscription": {r.Trigger}, "newer_than": {r.Since}, "title": {r.Card}, "limit": {strconv.Itoa(pageRows)}}
+	for read := 0; read < spareReads || (len(ids) == 0 && read < emptyReads); {
 		var page api.Page[api.Effect]
-		if _, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), query, &page); err != nil {
-			return nil, err
+		query.Set("after", after)
+		_, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), query, &page)
+		if isUnprocessable(err) && query.Has("title") { // an older server can't search
+			query.Del("title")
+			continue
+		}
+		if err != nil {
+			return nil, "", err
 		}
 		for i := range page.Items {
 			if e := &page.Items[i]; isCalled(e, text) && !slices.Contains(ids, e.CardID) {
 				ids = append(ids, e.CardID)
 			}
 		}
-		if len(ids) > titleCards {
-			r.title = text
-			return []string{""}, nil
-		}
-		if page.Next == "" {
+		if after = page.Next; after == "" || len(ids) > titleCards {
 			break
 		}
-		query.Set("after", page.Next)
+		if query.Has("title") && len(page.Items) < pageRows {
+			read += api.TitleRows / pageRows
+		} else {
+			read++
+		}
 	}
-	return ids, nil
+	return ids, after, nil
+}
+
+func isUnprocessable(err error) bool {
+	rejected, ok := errors.AsType[*client.Error](err)
+	return ok && rejected.Status == http.StatusUnprocessableEntity
 }
 
 // isCalled reports whether the title or the display name of a row's card contains a folded text.
 func isCalled(e *api.Effect, text string) bool {
-	return strings.Contains(tracker.Fold(e.Title), text) || strings.Contains(tracker.Fold(e.DisplayName), text)
+	return api.HasTitle(e.Title, e.DisplayName, text)
 }
 
 // read adds a card's rows in a state, or in any if that is "".
@@ -228,7 +252,7 @@ func WithChanges[P any](query url.Values, list func(url.Values) (P, error)) (P, 
 	extended := maps.Clone(query)
 	extended.Set("changes", "true")
 	page, err := list(extended)
-	if rejected, ok := errors.AsType[*client.Error](err); ok && rejected.Status == http.StatusUnprocessableEntity {
+	if isUnprocessable(err) {
 		return list(query)
 	}
 	return page, err
