@@ -1032,7 +1032,7 @@ components:
           maxProperties: 50
           type: object
         inputs:
-          description: the args that the bot takes. The editor has a field for each, and a member's trigger can have no others
+          description: the args that the bot takes. The rule editor has a field for each, and a member's trigger can have no others
           items:
             $ref: "#/components/schemas/BotInput"
           maxItems: 20
@@ -1132,7 +1132,7 @@ components:
           maxLength: 2048
           type: string
         title:
-          description: what the editor calls the bot among the actions, such as Create a card. For a members' bot, the name that members read
+          description: what the rule editor calls the bot among the actions, such as Create a card. For a members' bot, the name that members read
           maxLength: 100
           type: string
         url:
@@ -1251,7 +1251,7 @@ components:
           description: a member's trigger may leave it out
           type: boolean
         title:
-          description: the label of the editor's field; by default the name
+          description: the label of the rule editor's field; by default the name
           maxLength: 100
           type: string
         type:
@@ -1298,7 +1298,7 @@ components:
           maxProperties: 50
           type: object
         inputs:
-          description: the args that the bot takes. The editor has a field for each, and a member's trigger can have no others
+          description: the args that the bot takes. The rule editor has a field for each, and a member's trigger can have no others
           items:
             $ref: "#/components/schemas/BotInput"
           maxItems: 20
@@ -1398,7 +1398,7 @@ components:
           maxLength: 2048
           type: string
         title:
-          description: what the editor calls the bot among the actions, such as Create a card. For a members' bot, the name that members read
+          description: what the rule editor calls the bot among the actions, such as Create a card. For a members' bot, the name that members read
           maxLength: 100
           type: string
         url:

@@ -15,7 +15,7 @@ const (
 // BotInput is one of the args that a bot takes, for which the editor shows a field.
 type BotInput struct {
 	Name     string    `json:"name" maxLength:"63" doc:"the name of the arg"`
-	Title    string    `json:"title,omitempty" maxLength:"100" doc:"the label of the editor's field; by default the name"`
+	Title    string    `json:"title,omitempty" maxLength:"100" doc:"the label of the rule editor's field; by default the name"`
 	Type     InputType `json:"type,omitempty" enum:"text,board,column,person,label" doc:"text (the default) takes variables. A column, person or label is one of the board input, or else of the trigger's board"`
 	Optional bool      `json:"optional,omitempty" doc:"a member's trigger may leave it out"`
 }

@@ -117,8 +117,8 @@ type BotSpec struct {
 	// ForMembers is checked before each attempt (T13, members).
 	ForMembers bool `json:"for_members,omitempty" doc:"members' triggers may launch the bot, with their own args. Not for a feed's bot, or one whose url or unescaped body takes args"`
 	// Title, Inputs and NeedsCard describe an action that an application offers. A members' bot has only a Title.
-	Title  string     `json:"title,omitempty" maxLength:"100" doc:"what the editor calls the bot among the actions, such as Create a card. For a members' bot, the name that members read"`
-	Inputs []BotInput `json:"inputs,omitempty" maxItems:"20" doc:"the args that the bot takes. The editor has a field for each, and a member's trigger can have no others"`
+	Title  string     `json:"title,omitempty" maxLength:"100" doc:"what the rule editor calls the bot among the actions, such as Create a card. For a members' bot, the name that members read"`
+	Inputs []BotInput `json:"inputs,omitempty" maxItems:"20" doc:"the args that the bot takes. The rule editor has a field for each, and a member's trigger can have no others"`
 	// NeedsCard is nil for the default (Bot.ActsOnCard).
 	NeedsCard *bool `json:"needs_card,omitempty" doc:"the action applies to the trigger's card, so a schedule without cards can't launch it. By default true for an offered action without inputs"`
 	// May is nil for the default (Allows).

@@ -42,8 +42,8 @@ type botFlags struct {
 
 	ForMembers *bool `field:"for_members" negatable:"" env:"-" help:"Members' triggers may launch the bot, with their own args."`
 
-	Title *string  `field:"title" env:"-" help:"What the editor calls the bot among the actions, such as 'Create a card'. Empty for none." placeholder:"TEXT"`
-	Input []string `sep:"none" env:"-" help:"An arg that the editor asks for, such as 'owner:person?=Assign to'. TYPE is text, board, column, person or label, and ? makes it optional. Repeat the flag for each input; an empty one removes all." placeholder:"NAME[:TYPE][?][=TITLE]"`
+	Title *string  `field:"title" env:"-" help:"What the rule editor calls the bot among the actions, such as 'Create a card'. Empty for none." placeholder:"TEXT"`
+	Input []string `sep:"none" env:"-" help:"An arg that the rule editor asks for, such as 'owner:person?=Assign to'. TYPE is text, board, column, person or label, and ? makes it optional. Repeat the flag for each input; an empty one removes all." placeholder:"NAME[:TYPE][?][=TITLE]"`
 
 	NeedsCard *bool `field:"needs_card" negatable:"" env:"-" help:"The action applies to the trigger's card, so a schedule without cards can't launch it. On by default for an offered action without inputs."`
 
