@@ -18,6 +18,8 @@ const (
 	// cardsPerRead and rowsPerRead bound the memory of a plan, together with bytelimit.Page for whole cards.
 	cardsPerRead = 500
 	rowsPerRead  = 500
+	// cardsOfFirstRead is lower, because a call that runs out of time has read its last page's rows in vain.
+	cardsOfFirstRead = 100
 	// unmatchedMax is how many events the plan matches ahead of the tail.
 	unmatchedMax = 1000
 )
@@ -38,17 +40,23 @@ type seed struct {
 // eachCard visits the cards in the order of their boards, until visit returns false. It returns the key of the last
 // visited card if more may follow.
 func (t *tenant) eachCard(ctx context.Context, visit func(*seed) (more bool, _ error)) (*tracker.CardKey, error) {
+	limit := cardsOfFirstRead
 	for after := t.After; ; {
-		page, err := t.listCards(ctx, after)
+		page, err := t.listCards(ctx, after, limit)
 		if err != nil {
 			return nil, err
 		}
 		if t.onlyMatching {
 			page.Cards = slices.DeleteFunc(page.Cards, func(card tracker.Card) bool { return !t.mayStart(&card) })
 		}
+		listed := len(page.Cards)
 		seeds, err := t.readSeeds(ctx, &page)
 		if err != nil {
 			return nil, err
+		}
+		limit = min(2*limit, cardsPerRead)
+		if len(page.Cards) < listed {
+			limit = cardsOfFirstRead
 		}
 		for i := range page.Cards {
 			more, err := visit(seeds[page.Cards[i].ID])
@@ -66,9 +74,9 @@ func (t *tenant) eachCard(ctx context.Context, visit func(*seed) (more bool, _ e
 	}
 }
 
-func (t *tenant) listCards(ctx context.Context, after *tracker.CardKey) (page tracker.CardPage, _ error) {
+func (t *tenant) listCards(ctx context.Context, after *tracker.CardKey, limit int) (page tracker.CardPage, _ error) {
 	if t.CardID == "" {
-		return t.Store.CardList(ctx, tracker.CardListParams{TenantID: t.TenantID, BoardID: t.BoardID, ColumnID: t.columnID, After: after, Limit: cardsPerRead})
+		return t.Store.CardList(ctx, tracker.CardListParams{TenantID: t.TenantID, BoardID: t.BoardID, ColumnID: t.columnID, After: after, Limit: limit})
 	}
 	cards, err := board.ReadCards(ctx, t.Store, t.TenantID, []string{t.CardID})
 	if len(cards) > 0 && cmp.Or(t.BoardID, cards[0].BoardID) == cards[0].BoardID {

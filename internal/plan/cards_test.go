@@ -14,14 +14,15 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// cardReads counts the lists of cards, and the most bytes of bodies that one read has returned.
+// cardReads records the limits of the lists of cards, and the most bytes of bodies that one read has returned.
 type cardReads struct {
 	trigger.Store
-	lists, bytes int
+	limits []int
+	bytes  int
 }
 
 func (s *cardReads) CardList(ctx context.Context, p tracker.CardListParams) (tracker.CardPage, error) {
-	s.lists++
+	s.limits = append(s.limits, p.Limit)
 	return s.Store.CardList(ctx, p)
 }
 
@@ -35,9 +36,8 @@ func (s *cardReads) CardsGet(ctx context.Context, tenantID string, ids []string)
 	return cards, err
 }
 
-// requireLists plans 150 cards with bodies of a size, and checks how often it lists them.
-func requireLists(w *world, body, lists int) {
-	const cards = 150
+// requireLists plans cards with bodies of a size, and checks the limits with which it lists them.
+func requireLists(w *world, cards, body int, limits ...int) {
 	for range cards {
 		w.issue(0, func(card *tracker.Card) { card.Body = strings.Repeat("x", body) })
 	}
@@ -47,14 +47,14 @@ func requireLists(w *world, body, lists int) {
 	planned := w.allPages(plan.Params{Store: store, TenantID: tenant, Days: 3, Time: time.Hour})
 	require.Len(w, planned.Cards, cards)
 	require.Equal(w, cards, planned.Scanned)
-	require.Equal(w, lists, store.lists)
+	require.Equal(w, limits, store.limits)
 	require.LessOrEqual(w, store.bytes, bytelimit.Page+body)
 }
 
 func TestAPlanReadsHundredsOfCardsAtOnce(t *testing.T) {
-	virtual(t, func(w *world) { requireLists(w, 0, 1) })
+	virtual(t, func(w *world) { requireLists(w, 701, 0, 100, 200, 400, 500) })
 }
 
 func TestAPlanReadsFewerCardsAtOnceIfTheyAreLarge(t *testing.T) {
-	virtual(t, func(w *world) { requireLists(w, 50_000, 2) })
+	virtual(t, func(w *world) { requireLists(w, 150, 50_000, 100, 100) })
 }
