@@ -1544,6 +1544,10 @@ components:
       properties:
         bot:
           type: string
+        counted_from:
+          description: "set if there were too many launches to count them all: the week is counted from here on"
+          format: date-time
+          type: string
         failed:
           description: how many of them failed and wait for a person
           format: int64

@@ -2,6 +2,7 @@ package web
 
 import (
 	"slices"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/api"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -11,6 +12,8 @@ import (
 type sentTo struct {
 	Bot              string
 	Accepted, Failed int
+	// CountedFrom is set if the week had too many launches to count them all.
+	CountedFrom *time.Time
 }
 
 // sentToBots returns the weeks of the bots that the visitor's pages list.
@@ -21,7 +24,7 @@ func (c *call) sentToBots(weeks []ops.BotWeek) (sent []sentTo, err error) {
 	bots, err := c.bots()
 	for _, week := range weeks {
 		if slices.ContainsFunc(bots, func(b api.Bot) bool { return b.Name == week.Bot }) {
-			sent = append(sent, sentTo{week.Bot, week.Launches - week.Failed, week.Failed})
+			sent = append(sent, sentTo{week.Bot, week.Launches - week.Failed, week.Failed, week.CountedFrom})
 		}
 	}
 	return sent, err

@@ -288,6 +288,7 @@ type Overview struct {
 type BotWeek struct {
 	Bot string `json:"bot"`
 	Period
+	CountedFrom *time.Time `json:"counted_from,omitempty" doc:"set if there were too many launches to count them all: the week is counted from here on"`
 }
 
 // ReadOverview returns the overview of a tenant.
@@ -332,7 +333,7 @@ func ReadOverviewWithBots(ctx context.Context, store trigger.Store, tenantID str
 		if err != nil {
 			return nil, err
 		}
-		o.Week = append(o.Week, BotWeek{bots[i].Name(), periods[0]})
+		o.Week = append(o.Week, BotWeek{bots[i].Name(), periods[0], a.countedFrom(botSpan)})
 	}
 	o.CountedFrom = a.countedFrom(overviewHours * time.Hour)
 	if o.Usage, err = a.usage(ctx, overviewHours*time.Hour); err != nil {

@@ -53,7 +53,7 @@ func TestTheOverviewCountsTheWeekOfBotsFromTheSameRows(t *testing.T) {
 			health, err := ops.ReadBotHealth(t.Context(), store, "acme", bots)
 			require.NoError(t, err)
 			for _, bot := range health {
-				week := ops.BotWeek{Bot: bot.Bot, Period: ops.Period{From: bot.Days[0].From}}
+				week := ops.BotWeek{Bot: bot.Bot, Period: ops.Period{From: bot.Days[0].From}, CountedFrom: bot.CountedFrom}
 				for _, day := range bot.Days {
 					week.Launches += day.Launches
 					week.Failed += day.Failed
