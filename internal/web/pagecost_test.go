@@ -56,6 +56,8 @@ func TestHistorySearchesTitlesInLargePagesAndSaysWhereItStopped(t *testing.T) {
 		v.get(t, "/w/acme/runs"+html.UnescapeString(older[1])).shows(t, "Oldest door")
 
 		v.get(t, "/w/acme/runs?card=front").shows(t, "Front door")
+		s.createNamed("front", "NW-900", "") // it matches too, but has no run
+		v.get(t, "/w/acme/runs?card=front").shows(t, "Front door")
 	})
 }
 

@@ -167,7 +167,8 @@ func (r *runReader) withFormerCards(ctx context.Context, ids []string) (_ []stri
 func (r *runReader) searchRows(ctx context.Context, ids []string, after string) (_ []string, next string, _ error) {
 	text := tracker.Fold(r.Card)
 	query := url.Values{"bot": {r.Bot}, "subscription": {r.Trigger}, "newer_than": {r.Since}, "title": {r.Card}, "limit": {strconv.Itoa(pageRows)}}
-	for read := 0; read < spareReads || (len(ids) == 0 && read < emptyReads); {
+	found := false // a card that matches may have no run
+	for read := 0; read < spareReads || (!found && read < emptyReads); {
 		var page api.Page[api.Effect]
 		query.Set("after", after)
 		_, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), query, &page)
@@ -179,7 +180,12 @@ func (r *runReader) searchRows(ctx context.Context, ids []string, after string) 
 			return nil, "", err
 		}
 		for i := range page.Items {
-			if e := &page.Items[i]; isCalled(e, text) && !slices.Contains(ids, e.CardID) {
+			e := &page.Items[i]
+			if !isCalled(e, text) {
+				continue
+			}
+			found = true
+			if !slices.Contains(ids, e.CardID) {
 				ids = append(ids, e.CardID)
 			}
 		}

@@ -86,9 +86,12 @@ func (c *runsLsCmd) printRuns(ctx context.Context, a *call.APIClient, filter *li
 	if err := c.PrintItems(a, view.RunColumns, &page); err != nil {
 		return err
 	}
-	if runs.Next != "" {
+	switch {
+	case runs.Next != "" && len(runs.Rows) == 0:
+		a.Note("The search has stopped before the oldest launch: continue with --after '%s'.", runs.Next)
+	case runs.Next != "":
 		a.Note(call.MoreNote, runs.Next)
-	} else if len(runs.Rows) == c.Limit {
+	case len(runs.Rows) == c.Limit:
 		a.Note("There may be more: raise --limit.")
 	}
 	return nil
