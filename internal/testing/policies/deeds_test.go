@@ -20,6 +20,8 @@ type deed struct {
 	bot, message string
 	// holdsOutsiders is set if an outsider's event or text may hold the firing.
 	holdsOutsiders bool
+	// holdsAfterEdit is set for outsiders: ignore, which holds an action only if an outsider has edited the text.
+	holdsAfterEdit bool
 }
 
 // on returns the facts of an issue after the deed.
@@ -48,7 +50,9 @@ func (o *oracle) checkDeeds(deeds map[string]deed) {
 	}
 	for name, d := range deeds {
 		for _, f := range o.firingsOf(name) {
-			mayBeHeld := d.holdsOutsiders && excepts("heldForOutsider", f.held)
+			isEdit := func(m moment) bool { return m.by == outsider && m.verb == retitles && m.at <= f.at }
+			holds := d.holdsOutsiders || (d.holdsAfterEdit && slices.ContainsFunc(o.moments, isEdit))
+			mayBeHeld := holds && excepts("heldForOutsider", f.held)
 			o.expect(!f.held || mayBeHeld, name+" was held", "at %s", f.at)
 		}
 		done := slices.DeleteFunc(o.firingsOf(name), func(f firing) bool { return f.held })

@@ -259,7 +259,7 @@ triggers:
 	states: map[string]condition{"finished": is(closed, "no dropped", "attention")},
 	timers: map[string]timer{"no-answer": {wait: warnAfter, holds: is("waiting", "no closed")}},
 	deeds: map[string]deed{
-		"asked":     {add: []string{"waiting"}, remove: []string{"attention"}},
+		"asked":     {add: []string{"waiting"}, remove: []string{"attention"}, holdsAfterEdit: true},
 		"answered":  {add: []string{"attention"}, remove: []string{"waiting"}},
 		"reopen":    {move: "todo"},
 		"finished":  {remove: []string{"attention"}},
