@@ -48,9 +48,9 @@ func newAction(random *rand.Rand, name string) action {
 		of("label", "bug", "ship", "docs", "wip")
 	case n < 65:
 		of("unlabel", "docs", "wip")
-	case n < 85:
+	case n < 91:
 		of("move", "open", "doing", "done")
-	case n < 94:
+	case n < 94: // with more deletions, most cards would be gone before their launches
 		of("replace", "api", "github")
 	case n < 96:
 		of("pause", pausable...)
