@@ -42,6 +42,8 @@ func (w *world) measureTimers(period time.Duration) {
 	for began := time.Now(); len(w.rows(trigger.JobDo, trigger.StateWaiting)) < timers; time.Sleep(20 * time.Second) {
 		require.Less(t, time.Since(began), 5*time.Hour, "the timers start")
 	}
+	// A save delays only the timers whose new duration has already passed.
+	time.Sleep(5 * time.Second)
 	time.Sleep(period) // the limit recovers from reading the labels
 	requestsBefore, rejectedBefore := w.requests()
 
