@@ -71,8 +71,8 @@ func TestAppliesWaitTheirTurn(t *testing.T) {
 	})
 }
 
+// It isn't parallel, because the last call must get its turn within applyWait, also on a busy machine.
 func TestFiftyTenantsSignUpAtOnce(t *testing.T) {
-	t.Parallel()
 	store := testdb.Store(t)
 	api := New(Params{Store: store, Sealer: setup(t).Sealer, Logger: zerolog.Nop()})
 	_, admin, err := TokenCreate(t.Context(), store, TokenParams{Name: "application", Role: trigger.RoleAdmin})
