@@ -313,14 +313,17 @@ func TestACustomerSwitchesAndDeletes(t *testing.T) {
 	c.Click("button", "Switch off")
 	c.See("tr.off [aria-checked=false]", "Any news?")
 	c.CheckAccessibleInEachLook()
+	n.awaitRows("waiting", false)
 
 	c.Click("tbody a", "Any news?")
 	c.Click("[role=switch]", "This trigger is on")
 	c.See("main", "Its timers start for 1 card")
 	c.Click("button", "Switch on")
 	c.See(".head [aria-checked=true]", "")
+	n.awaitRow("waiting") // the timer starts in the background, and would outdate the question
 	c.Click("a", "Delete this trigger")
 	c.See("h1", "Delete this trigger?")
+	c.See("main", "ends 1 timer")
 	c.Click("button", "Delete")
 	c.See("h2", "Start with a template")
 }
@@ -397,9 +400,16 @@ func (n *northwind) limitRuns(limit int) {
 // awaitRow waits until the tenant has a row in a state.
 func (n *northwind) awaitRow(state string) {
 	n.t.Helper()
-	wait.Until(n.t, "a row that is "+state, func() bool {
+	n.awaitRows(state, true)
+}
+
+// awaitRows waits until the tenant has rows in a state, or has none.
+func (n *northwind) awaitRows(state string, exist bool) {
+	n.t.Helper()
+	wait.Until(n.t, fmt.Sprintf("rows that are %s: %t", state, exist), func() bool {
 		var rows api.Page[api.Effect]
 		_, err := n.api(n.t).Get(n.t.Context(), "/v1/tenants/acme/effects", url.Values{"state": {state}}, &rows)
-		return err == nil && len(rows.Items) > 0
+		found := len(rows.Items) > 0
+		return err == nil && found == exist
 	})
 }
