@@ -22,9 +22,10 @@ func TestSoakApplicationBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	buildBinary()
 	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
+	explicit := []string{"for: 30d", "for: 30d, when: '!card.finished'"}
 	t.Run("a new replica joins", func(t *testing.T) {
 		t.Parallel()
-		a := beginApplication(&installation{t: t, mongo: testdb.Store(t)}, previous)
+		a := beginApplication(&installation{t: t, mongo: testdb.Store(t), explicit: explicit}, previous)
 		left := readApplication(t, a.mongo)
 		a.serve(previous, "old")
 		a.serve(chaos.Binary, "new")
@@ -34,7 +35,7 @@ func TestSoakApplicationBesideThePreviousRelease(t *testing.T) {
 	})
 	t.Run("a rollback", func(t *testing.T) {
 		t.Parallel()
-		a := beginApplication(&installation{t: t, mongo: testdb.Store(t)}, chaos.Binary)
+		a := beginApplication(&installation{t: t, mongo: testdb.Store(t), explicit: explicit}, chaos.Binary)
 		left := readApplication(t, a.mongo)
 		a.serve(previous, "old")
 		a.finish(left)

@@ -164,7 +164,7 @@ func readApplication(t *testing.T, store trigger.Store) (left unsentResults) {
 // finish resumes the feed, continues the cards, and raises the rate.
 func (a *application) finish(left unsentResults) {
 	t := a.t
-	a.apply(editedCopy(t, "application.yaml", "http://application.example", a.url))
+	a.apply(a.editedCopy("application.yaml", "http://application.example", a.url))
 	a.call(http.MethodDelete, "bots/app/pause", "", nil)
 	a.awaitState("T-1", 1, "ready")
 	a.awaitState("T-2", 1, "ready")
@@ -188,7 +188,7 @@ func (a *application) finish(left unsentResults) {
 	assert.Equal(t, []string{"rate"}, a.causes("notify"), "the release has used the only request of this hour")
 	sent := a.limitedKeys()
 	assert.NotContains(t, sent, "T-2")
-	a.apply(editedCopy(t, "application.yaml", "http://application.example", a.url, "rate: 1/h", "rate: 5/s"))
+	a.apply(a.editedCopy("application.yaml", "http://application.example", a.url, "rate: 1/h", "rate: 5/s"))
 	wait.Until(t, "the launch that waited for the rate", func() bool { return len(a.limitedKeys()) > len(sent) })
 	assert.Equal(t, append(sent, "T-2"), a.limitedKeys())
 	assert.Equal(t, timers, a.waiting())

@@ -90,7 +90,7 @@ func (a *application) finishDeclared() {
 	a.call(http.MethodPost, "board-changes", secondSnapshot, &repeat)
 	assert.True(t, repeat.Duplicate)
 
-	a.apply(editedCopy(t, "declared.yaml", "http://application.example", a.url))
+	a.apply(a.editedCopy("declared.yaml", "http://application.example", a.url))
 	a.call(http.MethodDelete, "bots/app/pause", "", nil)
 	a.awaitState("T-1", 1, "ready", "u1")
 	a.call(http.MethodPost, "card-changes", `{"key":"T-2","version":2,"actor":"u1","move":"ready"}`, nil)

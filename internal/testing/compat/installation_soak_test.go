@@ -25,7 +25,7 @@ import (
 func (in *installation) install(binary, name string, replacements ...string) {
 	t := in.t
 	in.SealKey = seal.NewKey()
-	file := editedCopy(t, name, replacements...)
+	file := in.editedCopy(name, replacements...)
 	if in.mongo != nil {
 		in.run(binary, "apply", "-f", file)
 	} else { // only a server creates the data file

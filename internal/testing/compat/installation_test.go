@@ -38,6 +38,8 @@ type installation struct {
 	mongo    *boardmongo.Store
 	file     string
 	extraEnv []string
+	// explicit has replacements for each file. They set the fields whose defaults differ between the releases.
+	explicit []string
 	// replica gets the API calls.
 	replica *chaos.Replica
 }
@@ -86,8 +88,10 @@ func inspect[T any](in *installation, read func(*testing.T, trigger.Store) T) T 
 }
 
 // editedCopy copies a file of testdata, and returns the path of the copy. replacements are pairs of old and new text.
-func editedCopy(t *testing.T, name string, replacements ...string) string {
+func (in *installation) editedCopy(name string, replacements ...string) string {
+	t := in.t
 	t.Helper()
+	replacements = slices.Concat(in.explicit, replacements)
 	text, err := os.ReadFile(filepath.Join("testdata", name))
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "triggers.yaml")

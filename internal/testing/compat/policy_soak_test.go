@@ -17,9 +17,13 @@ func TestSoakPolicyBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	buildBinary()
 	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
+	explicit := []string{
+		"for: 30d", "for: 30d\n        when: '!card.finished'",
+		"import_closed: true", "import_closed: true\n        comments: false\n        commands: false\n        blockers: false",
+	}
 	t.Run("a new replica joins", func(t *testing.T) {
 		t.Parallel()
-		p := beginPolicy(&installation{t: t, mongo: testdb.Store(t)}, previous)
+		p := beginPolicy(&installation{t: t, mongo: testdb.Store(t), explicit: explicit}, previous)
 		left := readPolicy(t, p.mongo)
 		p.serve(previous, "old")
 		p.serve(chaos.Binary, "new")
@@ -28,7 +32,7 @@ func TestSoakPolicyBesideThePreviousRelease(t *testing.T) {
 	})
 	t.Run("a rollback", func(t *testing.T) {
 		t.Parallel()
-		p := beginPolicy(&installation{t: t, mongo: testdb.Store(t)}, chaos.Binary)
+		p := beginPolicy(&installation{t: t, mongo: testdb.Store(t), explicit: explicit}, chaos.Binary)
 		left := readPolicy(t, p.mongo)
 		p.serve(previous, "old")
 		p.finish(left)

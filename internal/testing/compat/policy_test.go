@@ -100,8 +100,8 @@ func readPolicy(t *testing.T, store trigger.Store) (left pausedPolicy) {
 // finish renames a trigger, resumes the policy, sweeps, and wakes the dormant card. Nothing else may fire.
 func (p *policy) finish(left pausedPolicy) {
 	t := p.t
-	p.apply("--check", editedCopy(t, "policy.yaml"))
-	p.apply(editedCopy(t, "policy.yaml", "name: original", "name: renamed"))
+	p.apply("--check", p.editedCopy("policy.yaml"))
+	p.apply(p.editedCopy("policy.yaml", "name: original", "name: renamed"))
 	paused, disabled := p.stopped()
 	assert.ElementsMatch(t, []string{"lock", "renamed", "separate", "sweep", "timer"}, paused)
 	assert.Equal(t, []string{"original"}, disabled, "the policy owns the trigger that its file has dropped")

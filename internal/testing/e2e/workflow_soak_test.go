@@ -14,11 +14,12 @@ import (
 )
 
 // agentTriggers has the events of an agent's workflow. Each one launches, so that the list of launches shows it.
+// The releases differ in the default of on.cards.
 const agentTriggers = `
 bots: [{name: agent, kind: pull}]
 triggers:
-  - {name: start, bot: agent, on: {board: hello}, if: {labels_all: [agent]}}
-  - {name: fix, bot: agent, on: {board: hello, command: fix}}
+  - {name: start, bot: agent, on: {board: hello, cards: all}, if: {labels_all: [agent]}}
+  - {name: fix, bot: agent, on: {board: hello, cards: all, command: fix}}
   - name: revise
     bot: agent
     on: {board: hello, kinds: [pull_request.changes_requested, pull_request.reviewed, pull_request.checks_failed, pull_request.conflicted]}
