@@ -35,24 +35,17 @@ func TestStatusReadsOnlyTheItemsOfInboxesThatCanHaveSome(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte(token), 0o600))
 	handler := api.New(api.Params{Store: store, Sealer: clitest.NewSealer(t), Logger: zerolog.Nop()})
 
-	inboxCalls := func(isOldServer bool) (calls []string) {
-		var mu sync.Mutex
-		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if strings.HasSuffix(r.URL.Path, "/inbox") {
-				mu.Lock()
-				calls = append(calls, r.URL.RequestURI())
-				mu.Unlock()
-			}
-			if isOldServer {
-				r.URL.RawQuery = strings.Replace(r.URL.RawQuery, "items_only", "unknown", 1)
-			}
-			handler.ServeHTTP(w, r)
-		}))
-		defer srv.Close()
-		require.NotContains(t, command(t, "status", "--fleet", "--server", srv.URL, "--token-file", file).err, "can't be read")
-		return calls
-	}
-	const inbox = "/v1/tenants/acme/inbox?"
-	require.Equal(t, []string{inbox + "items_only=true&texts=true"}, inboxCalls(false))
-	require.Equal(t, []string{inbox + "items_only=true&texts=true", inbox + "texts=true"}, inboxCalls(true))
+	var mu sync.Mutex
+	var calls []string
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/inbox") {
+			mu.Lock()
+			calls = append(calls, r.URL.RequestURI())
+			mu.Unlock()
+		}
+		handler.ServeHTTP(w, r)
+	}))
+	defer srv.Close()
+	require.NotContains(t, command(t, "status", "--fleet", "--server", srv.URL, "--token-file", file).err, "can't be read")
+	require.Equal(t, []string{"/v1/tenants/acme/inbox?items_only=true&texts=true"}, calls)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -172,10 +171,6 @@ func (r *runReader) searchRows(ctx context.Context, ids []string, after string) 
 		var page api.Page[api.Effect]
 		query.Set("after", after)
 		_, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), query, &page)
-		if isUnprocessable(err) && query.Has("title") { // an older server can't search
-			query.Del("title")
-			continue
-		}
 		if err != nil {
 			return nil, "", err
 		}
@@ -192,18 +187,13 @@ func (r *runReader) searchRows(ctx context.Context, ids []string, after string) 
 		if after = page.Next; after == "" || len(ids) > titleCards {
 			break
 		}
-		if query.Has("title") && len(page.Items) < pageRows {
+		if len(page.Items) < pageRows {
 			read += api.TitleRows / pageRows
 		} else {
 			read++
 		}
 	}
 	return ids, after, nil
-}
-
-func isUnprocessable(err error) bool {
-	rejected, ok := errors.AsType[*client.Error](err)
-	return ok && rejected.Status == http.StatusUnprocessableEntity
 }
 
 // isCalled reports whether the title or the display name of a row's card contains a folded text.
@@ -242,25 +232,10 @@ func (r *runReader) read(ctx context.Context, card string, state trigger.State) 
 
 // readPage sends one request. It asks for the changes of actions if the list shows finished ones.
 func (r *runReader) readPage(ctx context.Context, query url.Values) (page api.Page[api.Effect], _ error) {
-	get := func(query url.Values) (api.Page[api.Effect], error) {
-		_, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), query, &page)
-		return page, err
-	}
 	if r.All || r.listsActions() {
-		return WithChanges(query, get)
+		query.Set("changes", "true")
 	}
-	return get(query)
-}
-
-// WithChanges lists effects with what their actions have changed. It does without that if the server rejects the
-// query, as 0.7.0 does.
-func WithChanges[P any](query url.Values, list func(url.Values) (P, error)) (P, error) {
-	extended := maps.Clone(query)
-	extended.Set("changes", "true")
-	page, err := list(extended)
-	if isUnprocessable(err) {
-		return list(query)
-	}
+	_, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), query, &page)
 	return page, err
 }
 

@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"context"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -77,13 +76,9 @@ func (c *StatusCmd) sayInboxes(ctx context.Context, a *call.APIClient, troubles 
 	return troubles, nil
 }
 
-// readInboxItems reads an inbox without its problems, which would repeat the health check. An older server rejects that.
+// readInboxItems reads an inbox without its problems, which would repeat the health check.
 func readInboxItems(ctx context.Context, a *call.APIClient, tenant string) (inbox ops.Inbox, err error) {
-	path := call.TenantPath(tenant, "inbox")
-	_, err = a.Get(ctx, path, url.Values{"texts": {"true"}, "items_only": {"true"}}, &inbox)
-	if call.IsStatus(err, http.StatusUnprocessableEntity) {
-		_, err = a.Get(ctx, path, url.Values{"texts": {"true"}}, &inbox)
-	}
+	_, err = a.Get(ctx, call.TenantPath(tenant, "inbox"), url.Values{"texts": {"true"}, "items_only": {"true"}}, &inbox)
 	return inbox, err
 }
 

@@ -3,11 +3,11 @@ package runs
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/url"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/api"
-	"github.com/triggerd/triggerd/internal/api/listing"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
@@ -93,9 +93,9 @@ func (c *effectsLsCmd) table(ctx context.Context, a *call.APIClient, query url.V
 	read := func(state, after string) (next string, err error) {
 		query.Set("state", state)
 		query.Set("after", after)
-		page, err := listing.WithChanges(query, func(query url.Values) (*client.Page, error) {
-			return a.Pages(ctx, c.Path("effects"), query, c.Limit-len(ids))
-		})
+		withChanges := maps.Clone(query) // skipBackground does without their cost
+		withChanges.Set("changes", "true")
+		page, err := a.Pages(ctx, c.Path("effects"), withChanges, c.Limit-len(ids))
 		if err != nil {
 			return "", err
 		}
