@@ -22,9 +22,7 @@ import (
 // Post has the API apply the file. Top-level lists go to the given tenant. Other files are applied
 // as an admin, or else as an editor of the one tenant that they describe.
 func (f *File) Post(ctx context.Context, a *call.APIClient, tenant string, body api.ApplyBody) (result apply.Result, err error) {
-	if body.DryRun { // it forecasts every trigger
-		a.AllowLongCalls()
-	}
+	a.AllowLongCalls() // a dry run forecasts every trigger, and hanging up would stop an apply halfway
 	if f.Parsed.IsTopLevel() && a.HasNoTenant(ctx) {
 		request := client.Request{Method: http.MethodPost, Path: client.Path("apply"), Query: url.Values{"first_tenant": {tenant}}, Body: body}
 		_, err = a.Do(ctx, request, &result)
