@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,6 +21,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/providertest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -37,6 +40,8 @@ type world struct {
 	repo  *giteatest.Repo
 	admin string
 	gate  *providertest.Gate
+
+	received servertest.Log // the bodies of all launches
 }
 
 // newWorld connects with webhooks, or else polls each second. before is called before that.
@@ -59,7 +64,7 @@ func newWorld(t *testing.T, webhooks bool, before ...func(*world)) *world {
 		timing.GitHubEvery = time.Second
 	}
 	replica, err := server.New(server.Params{
-		Store: w.Mem, Sealer: w.Sealer, Launcher: servertest.LaunchFunc(run), GitHub: w.gate,
+		Store: w.Mem, Sealer: w.Sealer, Launcher: servertest.LaunchFunc(w.receive), GitHub: w.gate,
 		Logger: zerolog.New(w.Logs).Level(zerolog.WarnLevel), Listen: "127.0.0.1:0", Name: "replica", Timing: timing,
 	})
 	require.NoError(t, err)
@@ -193,8 +198,40 @@ func (w *world) nextSecond() {
 	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 }
 
-// unseen makes changes that one poll finds together.
-func (w *world) unseen(change func()) {
-	defer w.gate.Hold()()
-	change()
+// The last parts of the paths that a poll requests: first the list of issues, then the timeline of each changed issue.
+const (
+	issuesPath   = "/issues"
+	timelinePath = "/timeline"
+)
+
+// interrupt holds the next request for a path. The returned function waits for that request, and makes changes before
+// that or any later request is answered.
+func (w *world) interrupt(path string) func(change func()) {
+	arrived, changed := make(chan struct{}), make(chan struct{})
+	announce := sync.OnceFunc(func() { close(arrived) })
+	w.repo.Intercept(func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, path) {
+			announce()
+			select {
+			case <-changed:
+			case <-r.Context().Done():
+			}
+		}
+		return false
+	})
+	return func(change func()) {
+		w.t.Helper()
+		defer close(changed)
+		wait.Receive(w.t, "a request for "+path, arrived)
+		defer w.gate.Hold()()
+		change()
+	}
+}
+
+// receive implements the bots, and records what they get.
+func (w *world) receive(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+	if _, err := io.WriteString(&w.received, r.Body); err != nil {
+		return trigger.Launched{}, err
+	}
+	return run(ctx, r)
 }
