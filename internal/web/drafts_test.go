@@ -2,9 +2,13 @@ package web
 
 import (
 	"net/http"
+	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/browser"
 )
 
 func TestForms_ATriggerStartsOnlyAsItsPageShowsIt(t *testing.T) {
@@ -73,6 +77,34 @@ func TestForms_BackBringsNoPostedComment(t *testing.T) {
 	p.Fill("Comment", "Said once")
 	p.Click("button", "Comment")
 	p.See(".log", "Said once")
+	goBackToAnEmptyBox(p)
+}
+
+// The page shows the comment live before the form's response arrives. The test loads the next page in place of that response.
+func TestForms_BackBringsNoCommentThatWasPostedSlowly(t *testing.T) {
+	t.Parallel()
+	s := newColleagues(t)
+	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && strings.Contains(r.URL.Path, s.card) {
+			s.api.ServeHTTP(httptest.NewRecorder(), r)
+			w.WriteHeader(http.StatusNoContent)
+			return
+		}
+		s.api.ServeHTTP(w, r)
+	}))
+	t.Cleanup(slow.Close)
+	s.URL = slow.URL
+	p, _ := s.open(s.card + "?from=mail")
+	p.Fill("Comment", "Said once")
+	p.Click("button", "Comment")
+	p.See(".log", "Said once")
+	p.Eval(`addEventListener('unload', () => {})`) // keeps the page out of the browser's own cache
+	p.Eval(`document.body.dataset.left = ''; setTimeout(() => location.assign(location.pathname))`)
+	p.Count(1, "body:not([data-left]) #say-it")
+	goBackToAnEmptyBox(p)
+}
+
+func goBackToAnEmptyBox(p *browser.Page) {
 	p.See(".live", "Live")
 	p.Eval(`document.body.dataset.posted = ''; setTimeout(() => history.back(), 100)`)
 	p.Count(1, "body:not([data-posted]) #say-it")

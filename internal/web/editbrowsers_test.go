@@ -147,6 +147,7 @@ func TestForms_ABrowserKeepsTypedText(t *testing.T) {
 	has(p, "#say-it", "Half a thought")
 
 	// The session ends.
+	p.See(".live", "Live") // a stream that opens afterwards gets the sign-in page, which the browser logs as an error
 	revoked := s.Send(t, s.admin, http.MethodPost, "/v1/tokens/"+s.tokenID(t, session)+"/revoke", "", "")
 	require.Equal(t, http.StatusOK, revoked.Status)
 	p.Click("button", "Comment")

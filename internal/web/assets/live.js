@@ -41,6 +41,7 @@
     for (const was of old.querySelectorAll(':is(input, textarea, select)[name]')) {
       const box = was.type === 'checkbox' || was.type === 'radio'
       const is = [...fresh.querySelectorAll('input, textarea, select')].find(e => e.name === was.name && (!box || e.value === was.value))
+      if (is && was.autocomplete === 'off') is.autocomplete = 'off' // drafts.js sets it for a comment that is on its way
       if (is && box) is.checked = was.checked
       else if (is && was.value !== (was.defaultValue ?? is.value)) is.value = was.value
       else if (!is && was.matches('textarea') && was.value !== was.defaultValue) fresh.append(rescued(was))
