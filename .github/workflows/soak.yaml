@@ -14,7 +14,7 @@ jobs:
     container:
       image: golang:1.27-bookworm
       options: --privileged --shm-size 4g --volume /tmp # for a Docker engine and databases of its own
-    timeout-minutes: 210 # 180 for the soak, and the rest for an empty build cache
+    timeout-minutes: 300 # the parts run one after the other
     steps:
       - uses: actions/checkout@v4
         with:
