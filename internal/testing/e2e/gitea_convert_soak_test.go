@@ -68,16 +68,16 @@ func TestSoakGiteaConvertedWorkflow(t *testing.T) {
 	issue := func() *giteatest.Issue { return repo.Open(t, giteatest.Outsider, "An issue") }
 	pull := func(title string) *giteatest.Issue { return repo.OpenPull(t, giteatest.Writer, title, "") }
 	items := map[string]item{
-		"quiet pull":    {pull("Quiet"), 21, fate{closed: true, locked: true, labels: "Stale archived", comments: 1}},
+		"quiet pull":    {pull("Quiet"), 21, fate{closed: true, locked: true, labels: "Stale archived status/Dropped", comments: 1}},
 		"young pull":    {pull("Young"), 19, fate{}},
 		"draft":         {pull("WIP: Draft"), 90, fate{}},
-		"quiet":         {issue(), 61, fate{closed: true, locked: true, labels: "Stale", comments: 1}},
+		"quiet":         {issue(), 61, fate{closed: true, locked: true, labels: "Stale status/Dropped", comments: 1}},
 		"young":         {issue(), 59, fate{}},
 		"pinned":        {issue(), 90, fate{labels: "pinned"}},
 		"planned":       {issue(), 90, fate{}},
 		"answered":      {issue(), 90, fate{comments: 2}},
-		"discussed":     {issue(), 90, fate{closed: true, labels: "Stale discuss", comments: 1}},
-		"warned before": {issue(), 90, fate{closed: true, locked: true, labels: "Stale"}},
+		"discussed":     {issue(), 90, fate{closed: true, labels: "Stale discuss status/Dropped", comments: 1}},
+		"warned before": {issue(), 90, fate{closed: true, locked: true, labels: "Stale status/Dropped"}},
 		"locked before": {issue(), 90, fate{locked: true}},
 		"closed before": {issue(), 400, fate{closed: true}},
 		"closed after":  {issue(), 1, fate{closed: true, locked: true}},

@@ -87,6 +87,9 @@ func plannedEntries(steps []plan.CardStep) map[string]time.Time {
 		for _, label := range step.AddLabels {
 			entries["label "+label] = step.At
 		}
+		if step.Move == "Dropped" { // on Gitea, a label stands for this column
+			entries["label status/Dropped"] = step.At
+		}
 		for entry, planned := range map[string]bool{"comment": step.Comment, "close": step.Closes, "lock": step.Locks} {
 			if planned {
 				entries[entry] = step.At
