@@ -31,7 +31,7 @@ func TestPostOutlastsTheTimeoutOfOtherCalls(t *testing.T) {
 		impatient, err := client.New(client.Params{URL: server.URL, Timeout: time.Nanosecond})
 		require.NoError(t, err)
 		_, err = file.Post(t.Context(), &call.APIClient{Client: impatient}, "", api.ApplyBody{File: file.Text, DryRun: dryRun})
-		assert.NoError(t, err, "dry run: %v", dryRun)
+		require.NoError(t, err, "dry run: %v", dryRun)
 		impatient.Close()
 	}
 }
