@@ -49,8 +49,10 @@ func TestSoakGiteaPlanComesTrue(t *testing.T) {
 	require.Zero(t, code, report)
 	require.NoError(t, os.WriteFile(file, []byte(strings.NewReplacer("idle: 7d", "idle: 20s", "idle: 365d", "idle: 45s").Replace(rules)), 0o600))
 	var p plan.Plan
-	s.Await(t, "a complete plan, early in a minute", func() bool { // so that no delay moves a step past a sweep
-		if time.Now().Second() > 15 {
+	// No delay may move a step past a sweep. The issue that was warned before closes at this second of a minute, and may
+	// be locked 45 seconds later. That must be just after a sweep, and not just before one.
+	s.Await(t, "a complete plan, in the second quarter of a minute", func() bool {
+		if second := time.Now().Second(); second <= 15 || second > 30 {
 			return false
 		}
 		p = plan.Plan{}
