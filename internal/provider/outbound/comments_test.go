@@ -179,6 +179,7 @@ func TestAPollApprovesNoEditAfterTheCommand(t *testing.T) {
 	w.says(issue, "**agent** was released")
 	w.says(issue, "**agent** has finished")
 	require.Len(t, w.own(issue), 3)
+	require.Contains(t, w.received.String(), "publish the keys", "the second approval covers the edit")
 	require.Empty(t, w.own(old), "an imported command does nothing")
 }
 
