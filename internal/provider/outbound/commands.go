@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/rowscan"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -18,7 +19,7 @@ import (
 )
 
 const (
-	// cardRows is how many of a card's newest rows are considered.
+	// cardRows is how many of a card's newest rows are considered, besides those that are under way.
 	cardRows = 200
 	// paragraphsMax limits a reply.
 	paragraphsMax = 15
@@ -126,7 +127,7 @@ func (c *command) read(ctx context.Context, word string) error {
 	for i := range bots {
 		c.bots[bots[i].ID] = &bots[i]
 	}
-	rows, err := c.Store.EffectList(ctx, trigger.EffectQuery{TenantID: c.row.TenantID, CardIDs: []string{c.card.ID}, Newest: true, Limit: cardRows}.Select(trigger.ViewWhole))
+	rows, err := rowscan.OfCard(ctx, c.Store, c.row.TenantID, c.card.ID, trigger.ViewWhole, cardRows)
 	if err != nil {
 		return err
 	}

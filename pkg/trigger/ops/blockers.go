@@ -94,7 +94,7 @@ func (q *question) byWait(ctx context.Context) (bool, error) {
 	if !q.sub.Waits() || q.h.card == nil {
 		return false, nil
 	}
-	rows, err := q.newestRows(ctx)
+	rows, err := q.cardRows(ctx)
 	if err != nil {
 		return false, err
 	}

@@ -24,7 +24,7 @@ const (
 	// explainEventsMax is how many of a card's newest events it considers.
 	explainEventsMax = 500
 	// explainRowsMax is how many of a card's newest rows it searches for a
-	// row of the subscription, if the card's events don't explain anything.
+	// row of the subscription, besides those that are under way.
 	explainRowsMax = 500
 	// ExplainSubscriptionsMax is how many subscriptions are on one page.
 	ExplainSubscriptionsMax = 100
@@ -177,7 +177,7 @@ type cardHistory struct {
 	names  tracker.NameSource
 	// allowance is read if a members' trigger is explained.
 	allowance member.Allowance
-	// rows are the card's newest rows, which the questions about all triggers share. hasRows is set once they are read.
+	// rows are those of question.cardRows, which the questions about all triggers share. hasRows is set once they are read.
 	rows    []trigger.Effect
 	hasRows bool
 }
@@ -189,7 +189,7 @@ func (x *Explainer) Explain(ctx context.Context, tenantID, cardID, subscriptionI
 	if err != nil {
 		return nil, fmt.Errorf("explain card %s/%s: %w", tenantID, cardID, err)
 	}
-	out, err := x.explain(ctx, tenantID, cardID, []trigger.Subscription{*sub}, explainRowsMax)
+	out, err := x.explain(ctx, tenantID, cardID, []trigger.Subscription{*sub})
 	if err != nil {
 		return nil, err
 	}
@@ -204,12 +204,12 @@ func (x *Explainer) ExplainAll(ctx context.Context, tenantID, cardID, afterName 
 		return nil, false, fmt.Errorf("explain card %s/%s: %w", tenantID, cardID, err)
 	}
 	subs = slices.DeleteFunc(subs, func(s trigger.Subscription) bool { return s.Name() <= afterName })
-	out, err = x.explain(ctx, tenantID, cardID, subs[:min(len(subs), ExplainSubscriptionsMax)], explainPage)
+	out, err = x.explain(ctx, tenantID, cardID, subs[:min(len(subs), ExplainSubscriptionsMax)])
 	return out, len(out) < len(subs), err
 }
 
 // explain explains a card for as many of the subscriptions as there is time for.
-func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs []trigger.Subscription, rows int) ([]Explanation, error) {
+func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs []trigger.Subscription) ([]Explanation, error) {
 	until := time.Now().Add(x.Time)
 	h, err := x.history(ctx, tenantID, cardID)
 	if err != nil {
@@ -227,7 +227,7 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 	for i := range subs {
 		s := &subs[i]
 		out[i] = Explanation{CardID: cardID, Subscription: s.Name(), Stage: Stage(s), PendingChange: pending}
-		q := question{Explainer: x, h: h, events: changes, more: h.more, sub: s, rows: rows, until: until, out: &out[i]}
+		q := question{Explainer: x, h: h, events: changes, more: h.more, sub: s, until: until, out: &out[i]}
 		concerns := func(e trigger.Event) bool {
 			if e.ChangesOpenPulls() && !match.FiresOnEvent(s) && s.When != "" {
 				return true

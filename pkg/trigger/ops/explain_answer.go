@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/model/retired"
 	"github.com/triggerd/triggerd/internal/model/ruletype"
 	"github.com/triggerd/triggerd/internal/rule/wording"
+	"github.com/triggerd/triggerd/internal/store/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -31,7 +32,6 @@ type question struct {
 	events []trigger.Event // those of h that concern the subscription
 	more   bool            // there are older events
 	sub    *trigger.Subscription
-	rows   int // how many of the card's rows may be searched
 	until  time.Time
 	sim    simulator
 	out    *Explanation
@@ -313,44 +313,25 @@ func (q *question) row(ctx context.Context, id string) (*trigger.Effect, error) 
 	return row, err
 }
 
-// newestRows returns the first page of the card's rows. The caller must not change it.
-func (q *question) newestRows(ctx context.Context) (_ []trigger.Effect, err error) {
+// cardRows returns the card's newest rows, and its older ones that are under way. The caller must not change them.
+func (q *question) cardRows(ctx context.Context) (_ []trigger.Effect, err error) {
 	if !q.h.hasRows {
-		q.h.rows, err = q.store.EffectList(ctx, trigger.EffectQuery{TenantID: q.sub.TenantID, CardIDs: []string{q.out.CardID}, Newest: true, Limit: explainPage})
+		q.h.rows, err = rowscan.OfCard(ctx, q.store, q.sub.TenantID, q.out.CardID, trigger.ViewSummary, explainRowsMax)
 		q.h.hasRows = err == nil
 	}
 	return q.h.rows, err
 }
 
-// visitRows calls visit with up to q.rows of the card's rows, newest first, until it returns false.
-func (q *question) visitRows(ctx context.Context, visit func(*trigger.Effect) bool) error {
-	rows, err := q.newestRows(ctx)
-	for i := range rows {
-		if !visit(&rows[i]) {
-			return err
-		}
-	}
-	if len(rows) < explainPage || q.rows <= explainPage {
-		return err
-	}
-	older := trigger.EffectQuery{TenantID: q.sub.TenantID, CardIDs: []string{q.out.CardID}, AfterID: rows[len(rows)-1].ID, Limit: explainPage}
-	_, err = visitNewest(ctx, q.store, older.Select(trigger.ViewStatus), q.rows/explainPage-1, visit)
-	return err
-}
-
-// newestRow searches the card's newest rows for one of the subscription.
+// newestRow searches cardRows for one of the subscription.
 func (q *question) newestRow(ctx context.Context) (*trigger.Effect, error) {
-	id := ""
-	err := q.visitRows(ctx, func(row *trigger.Effect) bool {
+	rows, err := q.cardRows(ctx)
+	for i := range rows {
+		row := &rows[i]
 		if row.SubscriptionID == q.sub.ID && row.Job() != trigger.JobProgress && row.Job() != trigger.JobThen {
-			id = row.ID
+			return q.row(ctx, row.ID) // with its event's snapshots
 		}
-		return id == ""
-	})
-	if err != nil || id == "" {
-		return nil, err
 	}
-	return q.row(ctx, id) // with its event's snapshots
+	return nil, err
 }
 
 // withoutRow says why an event has no row.

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/wording"
 	"github.com/triggerd/triggerd/internal/store/declared"
 	"github.com/triggerd/triggerd/internal/store/member"
+	"github.com/triggerd/triggerd/internal/store/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -345,10 +346,10 @@ type Ending struct {
 	Stops        bool   `json:"stops,omitempty" doc:"its run would be stopped; otherwise the launch would be cancelled before it is sent"`
 }
 
-// readOpenRows reads the card's newest rows, if a subscription could cancel or stop one, or has idle timers.
+// readOpenRows reads the card's rows, if a subscription could cancel or stop one, or has idle timers.
 func (f *forecast) readOpenRows(ctx context.Context) (err error) {
 	if slices.ContainsFunc(f.matchers, func(m compiled) bool { return m.sub.LeavePolicy() != trigger.LeaveKeep || m.sub.IdleTimed() }) {
-		f.rows, err = f.store.EffectList(ctx, trigger.EffectQuery{TenantID: f.card.TenantID, CardIDs: []string{f.card.ID}, Newest: true, Limit: countRows})
+		f.rows, err = rowscan.OfCard(ctx, f.store, f.card.TenantID, f.card.ID, trigger.ViewWhole, countRows)
 	}
 	return err
 }

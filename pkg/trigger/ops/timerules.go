@@ -87,16 +87,17 @@ func (q *question) byIdle(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-// lastChangedRow returns the subscription's row that was written last, among the card's newest; nil if there is none.
+// lastChangedRow returns the subscription's row that was written last, among cardRows; nil if there is none.
 // A timer can outlast newer rows, which have ended as its duplicates.
 func (q *question) lastChangedRow(ctx context.Context) (*trigger.Effect, error) {
-	var last trigger.Effect
-	err := q.visitRows(ctx, func(row *trigger.Effect) bool {
+	all, err := q.cardRows(ctx)
+	last := new(trigger.Effect)
+	for i := range all {
+		row := &all[i]
 		if row.SubscriptionID == q.sub.ID && row.Job() != trigger.JobThen && row.UpdatedAt.After(last.UpdatedAt) {
-			last = *row
+			last = row
 		}
-		return true
-	})
+	}
 	if err != nil || last.ID == "" {
 		return nil, err
 	}

@@ -80,3 +80,14 @@ func TestFields_Fsck(t *testing.T) {
 		}
 	})
 }
+
+func TestFields_Explain(t *testing.T) {
+	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
+		explainer := NewExplainer(w.Store)
+		explainer.Time = time.Hour
+		for _, card := range partialrows.Cards {
+			all, _, err := explainer.ExplainAll(t.Context(), partialrows.Tenant, card, "")
+			see(all, err)
+		}
+	})
+}
