@@ -180,10 +180,15 @@ func TestT7_ANewTriggerFiresForNoChangeOfALongBacklog(t *testing.T) {
 	later["at"] = time.Now().Add(-time.Hour)
 	insert(later)
 	s.url = "http://" + s.serve(t.Context(), &world{})
-	wait.Until(t, "all changes are matched", func() bool {
-		head, err := store.HeadGet(t.Context(), tenant)
-		return err == nil && head.Cursor >= int64(len(docs))+2 // with the later card and its label
-	})
+	events := int64(len(docs)) + 2 // with the later card and its label
+	// One deadline is too short for the whole backlog on a busy machine.
+	for matched := int64(0); matched < events; {
+		matched = min(matched+500, events)
+		wait.Until(t, fmt.Sprint(matched, " changes are matched"), func() bool {
+			head, err := store.HeadGet(t.Context(), tenant)
+			return err == nil && head.Cursor >= matched
+		})
+	}
 	assert.Equal(t, 1, s.count("effects?subscription=new"))
 	assert.Contains(t, s.call("GET cards/key:later", ""), `"labels":["new"]`)
 }

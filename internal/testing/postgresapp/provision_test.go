@@ -114,6 +114,7 @@ func TestForgetDeletesATenantThatALaterImportCreatesAnew(t *testing.T) {
 		w.addTrigger(team, "comment", team.Doing, commenting)
 		w.app.Do("select triggerd.forget($1, and_delete => true), triggerd.import($1)", team.ID)
 		require.Equal(t, http.StatusConflict, w.newVisitor(w.replica).open(w.link(team, team.People[0])).status)
+		time.Sleep(settles) // a deletion is refused until the import's event is matched
 		w.call("DELETE /v1/tenants/"+deleted.ID, "")
 		time.Sleep(maintenance.ReapAfterDefault + 5*time.Minute)
 
