@@ -122,7 +122,7 @@ func pendingOf(card pgoutbox.Card) cardoutbox.Pending {
 	case card.IsPending:
 		return cardoutbox.Pending{FirstNote: max(card.PendingFrom, 1), LastNote: max(card.Mark, card.PendingFrom, 1)}
 	}
-	return cardoutbox.Pending{}
+	return cardoutbox.Pending{LastNote: card.Mark}
 }
 
 // isSettled reports whether the schema takes triggerd's card for up to date.

@@ -37,7 +37,7 @@ type Awaited struct {
 	upTo int64
 	// open is set while not all versions of those changes are known. upTo then still grows.
 	open bool
-	// lastNote is the highest number that the card's notes had then.
+	// lastNote is the highest number that a note of the card can have had then; 0 if its source has no notes.
 	lastNote int64
 	// repeats counts the earlier looks, and checkAt is when the row should be claimed again. Only workers set them.
 	repeats int
@@ -77,18 +77,28 @@ func look(card *tracker.Card, pending cardoutbox.Pending, now time.Time) Awaited
 func (a Awaited) updated(card *tracker.Card, pending cardoutbox.Pending) Awaited {
 	highest := slices.Max(append([]int64{card.Version}, pending.Versions...))
 	switch {
-	case a.open:
+	case a.open || a.isOutdated(pending):
 		a.upTo = highest
 		a.lastNote = cmp.Or(a.lastNote, pending.LastNote) // the source may have been unreachable at the look
 		if pending.Truncated {
 			a.lastNote = 0 // the source may be asking for an import, whose note follows the look
 		}
-		hasNotes := pending.FirstNote != 0 && pending.FirstNote <= a.lastNote
+		hasNotes := a.awaitsNotes(pending)
 		a.open = pending.Unversioned || pending.Truncated || hasNotes
 	case !pending.Truncated: // a person may have removed a change whose version was far too high
 		a.upTo = min(a.upTo, highest)
 	}
 	return a
+}
+
+// awaitsNotes reports whether some pending notes precede the look.
+func (a Awaited) awaitsNotes(pending cardoutbox.Pending) bool {
+	return pending.FirstNote != 0 && pending.FirstNote <= a.lastNote
+}
+
+// isOutdated reports whether a source of notes no longer confirms what the look has found, as after a failover.
+func (a Awaited) isOutdated(pending cardoutbox.Pending) bool {
+	return a.lastNote != 0 && (pending.Truncated || a.awaitsNotes(pending))
 }
 
 // AwaitsChanges reports whether a row has begun to wait for changes since it was due, or since its timer's release.

@@ -27,8 +27,8 @@ type Pending struct {
 	Unversioned bool
 	// Truncated is set if the card may have further documents.
 	Truncated bool
-	// FirstNote and LastNote are the lowest and the highest number of the notes that may concern the card; 0 if there
-	// are none. A note is a change that has yet to get its version. Later notes have higher numbers.
+	// FirstNote is the lowest number of the notes that may concern the card; 0 if there are none. A note is a change
+	// that has yet to get its version. Later notes have numbers above LastNote, which is 0 in a source without notes.
 	FirstNote, LastNote int64
 }
 
