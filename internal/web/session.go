@@ -2,6 +2,8 @@ package web
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -40,13 +42,25 @@ func (p *Pages) session(r *http.Request) string {
 	if err != nil {
 		return ""
 	}
+	if ended, err := r.Cookie(p.endedCookie()); err == nil && ended.Value == digestOfSession(cookie.Value) {
+		return ""
+	}
 	return cookie.Value
 }
+
+// endedCookie names the session whose token the API has rejected, so that it is not tried again. Deleting the session's
+// cookie instead could end a newer session, because the response may arrive after the next sign-in.
+func (p *Pages) endedCookie() string { return p.hostCookie("triggerd-ended") }
+
+func digestOfSession(token string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(token))) }
 
 // startSession signs the visitor in with a valid token, for at most age. It ends the session before.
 func (p *Pages) startSession(w http.ResponseWriter, r *http.Request, token string, age time.Duration) {
 	if old := p.session(r); old != token {
 		p.endToken(r, old)
+	}
+	if _, err := r.Cookie(p.endedCookie()); err == nil {
+		p.setCookie(w, p.endedCookie(), "", -1)
 	}
 	p.setCookie(w, p.sessionCookie(), token, int(age/time.Second))
 }
@@ -75,8 +89,8 @@ func (p *Pages) setCookie(w http.ResponseWriter, name, value string, maxAge int)
 
 // askToSignIn sends the visitor to the sign-in page, and from there back. It keeps a form that the visitor has sent.
 func (p *Pages) askToSignIn(c *call) {
-	if p.session(c.Request) != "" { // otherwise this could end a session that another tab has just started
-		p.endSession(c.w)
+	if token := p.session(c.Request); token != "" {
+		p.setCookie(c.w, p.endedCookie(), digestOfSession(token), int(sessionAge/time.Second))
 	}
 	switch {
 	case c.fromScript():
