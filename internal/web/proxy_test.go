@@ -230,7 +230,7 @@ func TestPublicURLForms(t *testing.T) {
 	require.Equal(t, "/my%20tools/sign-in", get(s, "/", "X-Forwarded-Host", "other.example").Header().Get("Location"))
 	require.Equal(t, http.StatusNotFound, get(s, "/my%20toolsign-in").Code)
 	s.pages.Secure = true
-	require.Regexp(t, "^__Secure-triggerd=; Path=/my%20tools;.* Secure", get(s, "/", "Cookie", "__Secure-triggerd=ended").Header().Get("Set-Cookie"))
+	require.Regexp(t, "^__Secure-triggerd-ended=[0-9a-f]{64}; Path=/my%20tools;.* Secure", get(s, "/", "Cookie", "__Secure-triggerd=ended").Header().Get("Set-Cookie"))
 	require.Empty(t, get(s, "/").Header().Get("Set-Cookie"), "another tab may have signed in since the request was sent")
 
 	s = setupAt(t, "https://board.example/v1", nil)
