@@ -96,7 +96,8 @@ func (a Awaited) awaitsNotes(pending cardoutbox.Pending) bool {
 	return pending.FirstNote != 0 && pending.FirstNote <= a.lastNote
 }
 
-// isOutdated reports whether a source of notes no longer confirms what the look has found, as after a failover.
+// isOutdated reports whether a finished look must be repeated, as after a failover of PostgreSQL. That is so if
+// PostgreSQL can't report the card's notes, or has notes again that precede the look.
 func (a Awaited) isOutdated(pending cardoutbox.Pending) bool {
 	return a.lastNote != 0 && (pending.Truncated || a.awaitsNotes(pending))
 }
