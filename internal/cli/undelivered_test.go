@@ -30,7 +30,13 @@ func TestCommandsShowAnUndeliveredAction(t *testing.T) {
 	post("card-changes", `{"key": "k", "version": 1, "actor": "u1", "create": {"board": "work", "column": "todo"}}`)
 	o.awaitOutput(t, "moved it", "triggers", "log", "start")
 	post("card-changes", `{"key": "k", "version": 2, "delete": true}`)
-	for _, args := range [][]string{{"triggers", "log", "start"}, {"launches", "ls", "--trigger", "start"}, {"launches", "show", "1/start"}} {
+	commands := [][]string{
+		// A normal table shortens the reason once the launch's age is wider than "now".
+		{"triggers", "log", "start", "-o", "wide"},
+		{"launches", "ls", "--trigger", "start", "-o", "wide"},
+		{"launches", "show", "1/start"},
+	}
+	for _, args := range commands {
 		o.awaitOutput(t, "undelivered: the card was deleted first", args...)
 	}
 }
