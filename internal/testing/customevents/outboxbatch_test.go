@@ -113,9 +113,8 @@ func (s *cohortLog) CardsGet(ctx context.Context, tenantID string, ids []string)
 }
 
 // A slow machine only adds commands, as a cohort stops waiting for a member. So the test repeats its poll until each step
-// is one command.
+// is one command. It isn't parallel, because other tests would keep the members from the processor.
 func TestCommandsOfAPollOfManyTenants(t *testing.T) {
-	t.Parallel()
 	plain := testdb.Store(t)
 	tenants := numberedTenants(20)
 	addTenants(t, plain, tenants...)
@@ -152,8 +151,8 @@ func TestCommandsOfAPollOfManyTenants(t *testing.T) {
 }
 
 // A slow machine only adds commands, so the test imports further cards until an import stays within the limit.
+// It isn't parallel, because other tests would keep the cohort's members from the processor.
 func TestCommandsOfAnImport(t *testing.T) {
-	t.Parallel()
 	const cards = 300
 	plain := testdb.Store(t)
 	addTenants(t, plain, tenant)

@@ -36,8 +36,8 @@ func applyBacklog(t *testing.T, e *engine.Engine, outbox changes, tenantIDs []st
 }
 
 // A slow machine only adds commands, so the test repeats its backlog until each step is one command.
+// It isn't parallel, because other tests would keep the cohort's members from the processor, above all with the race detector.
 func TestCommandsOfABacklogOfManyTenants(t *testing.T) {
-	t.Parallel()
 	plain := testdb.Store(t)
 	tenants := numberedTenants(45) // their changes need two reads
 	addTenants(t, plain, tenants...)
