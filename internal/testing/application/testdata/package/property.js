@@ -90,17 +90,23 @@ async function listAll(tenant, path, after) {
   return next ? [...items, ...(await listAll(tenant, path, next))] : items;
 }
 
-// rest waits until triggerd has nothing left to do, and returns its rows and events.
-function rest(tenant) {
-  let former;
+// pause waits for a moment in which triggerd has no work, and returns its rows and events.
+function pause(tenant) {
   return eventually(async () => {
-    const previous = former;
-    former = undefined;
     await drained(tenant);
     const found = { rows: await listAll(tenant, "effects"), events: await listAll(tenant, "events") };
     assert.deepEqual(found.rows.filter((row) => row.state !== "done"), []);
     await drained(tenant);
-    former = found;
+    return found;
+  });
+}
+
+// rest waits until triggerd has nothing left to do, which two pauses with the same rows and events show.
+async function rest(tenant) {
+  let found = await pause(tenant);
+  return eventually(async () => {
+    const previous = found;
+    found = await pause(tenant);
     assert.deepEqual(found, previous);
     return found;
   });
