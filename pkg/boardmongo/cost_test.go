@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/engine/batchsize"
 	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/internal/engine/runs"
 	"github.com/triggerd/triggerd/internal/engine/waiting"
@@ -254,7 +255,9 @@ func TestT6_DrainCost(t *testing.T) {
 	}
 	took, sent, what := time.Since(began), mon.count(), mon.String()
 	t.Logf("%d events in %s by %d commands, %.4f per event: %s", events, took.Round(time.Millisecond), sent, float64(sent)/events, what)
-	require.LessOrEqual(t, float64(sent)/events, 0.02)
+	// A batch also ends when its matching has taken MatchingMax, as it can with the race detector.
+	batches := events/engine.TailBatchDefault + int(took/batchsize.MatchingMax)
+	require.LessOrEqual(t, sent, 6*batches+1, "six commands a batch, and one that reads the subscriptions")
 
 	head, err := store.HeadGet(t.Context(), tenant)
 	require.NoError(t, err)
