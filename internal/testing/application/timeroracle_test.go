@@ -176,6 +176,19 @@ func (h *history) checkBoardWasLive(rule oracle.Timer, fired firing) {
 	}
 }
 
+// boardReturnDuring returns the board's latest return between the start of a timer's row and its firing, or nil.
+func (h *history) boardReturnDuring(fired firing) *knownBoard {
+	snapshots := h.known["work"]
+	for i := len(snapshots) - 1; i > 0; i-- {
+		back := &snapshots[i]
+		isReturn := snapshots[i-1].Delete && !back.Delete
+		if isReturn && back.sentAt.After(fired.row.Event.At) && back.confirmedAt.Before(fired.at) {
+			return back
+		}
+	}
+	return nil
+}
+
 // traced returns a firing with what the log says about its timer.
 func (h *history) traced(name string, fired firing) oracle.Firing {
 	row := fired.row
@@ -184,6 +197,11 @@ func (h *history) traced(name string, fired firing) oracle.Firing {
 	if activeAt := row.Event.Change.ActiveAt; rule.Idle && row.Event.Before == nil && !activeAt.IsZero() {
 		startedAt = activeAt // the card is new to triggerd
 	}
+	// A board's return starts a timer from zero, also if the timer keeps its row.
+	back := h.boardReturnDuring(fired)
+	if back != nil {
+		startedAt = back.sentAt
+	}
 	var atStart, atFiring change
 	for i := range fired.before {
 		e := &fired.before[i]
@@ -191,7 +209,8 @@ func (h *history) traced(name string, fired firing) oracle.Firing {
 			continue
 		}
 		atFiring = h.commitOf(e)
-		if e.Seq <= row.EventSeq {
+		precedesReturn := back != nil && !e.At.After(back.confirmedAt)
+		if e.Seq <= row.EventSeq || precedesReturn {
 			atStart = atFiring
 		}
 	}
