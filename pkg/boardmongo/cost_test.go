@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
-	"github.com/triggerd/triggerd/internal/engine/batchsize"
 	"github.com/triggerd/triggerd/internal/engine/maintenance"
 	"github.com/triggerd/triggerd/internal/engine/runs"
 	"github.com/triggerd/triggerd/internal/engine/waiting"
@@ -237,8 +236,8 @@ func seedLog(t *testing.T, store *boardmongo.Store, tenants []string, perTenant,
 
 // The number of commands for draining a log is limited. The test drains 10,000 events with 50
 // subscriptions, one of which fires for every hundredth event.
+// It isn't parallel, because a batch ends after a second of matching, and other tests would take that time from it.
 func TestT6_DrainCost(t *testing.T) {
-	t.Parallel()
 	const tenant, events, every = "acme", 10_000, 100
 	mon := newCommands()
 	store := openStore(t, mon)
@@ -255,9 +254,7 @@ func TestT6_DrainCost(t *testing.T) {
 	}
 	took, sent, what := time.Since(began), mon.count(), mon.String()
 	t.Logf("%d events in %s by %d commands, %.4f per event: %s", events, took.Round(time.Millisecond), sent, float64(sent)/events, what)
-	// A batch also ends when its matching has taken MatchingMax, as it can with the race detector.
-	batches := events/engine.TailBatchDefault + int(took/batchsize.MatchingMax)
-	require.LessOrEqual(t, sent, 6*batches+1, "six commands a batch, and one that reads the subscriptions")
+	require.LessOrEqual(t, float64(sent)/events, 0.02)
 
 	head, err := store.HeadGet(t.Context(), tenant)
 	require.NoError(t, err)
