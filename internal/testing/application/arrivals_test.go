@@ -123,6 +123,7 @@ func withTimedCard(t *testing.T, test func(c *timedCard)) {
 		c.kinds = allKinds
 		w.stop()
 		w.store = c.faults
+		w.timing.RetryCap = w.timing.Lease // otherwise, five quick failures can put a retry beyond takeoverTime
 		w.start()
 		c.member = *w.site
 		var err error

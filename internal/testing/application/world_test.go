@@ -50,6 +50,7 @@ type site struct {
 	client     *http.Client
 	url, admin string
 	sealer     trigger.Sealer
+	timing     server.Timing
 	// stop stops the replica that serve has started last.
 	stop func()
 }
@@ -60,7 +61,8 @@ func newSite(t *testing.T, store trigger.Store) *site {
 	require.NoError(t, err)
 	sealer, err := seal.New(seal.NewKey())
 	require.NoError(t, err)
-	return &site{t: t, store: store, admin: admin, sealer: sealer, client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	return &site{t: t, store: store, admin: admin, sealer: sealer, timing: server.TimingDefault(), client: client}
 }
 
 func asJSON[T any](t *testing.T, value T) string {
@@ -179,7 +181,7 @@ func (s *site) serve(ctx context.Context, launcher trigger.Launcher) string {
 	s.t.Helper()
 	replica, err := server.New(server.Params{
 		Store: s.store, Sealer: s.sealer, Launcher: launcher, Logger: zerolog.New(s.t.Output()).Level(zerolog.ErrorLevel),
-		Listen: "127.0.0.1:0", Name: "one", Timing: server.TimingDefault(),
+		Listen: "127.0.0.1:0", Name: "one", Timing: s.timing,
 	})
 	require.NoError(s.t, err)
 	require.NoError(s.t, replica.Start(ctx))
