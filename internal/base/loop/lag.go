@@ -26,6 +26,14 @@ func Lag(ctx context.Context) {
 	}
 }
 
+type withoutLagKey struct{}
+
+// WithoutLag returns a context whose work Lag does not delay. It is for tests that count the commands of a cohort,
+// which splits if a member is delayed.
+func WithoutLag(ctx context.Context) context.Context {
+	return context.WithValue(ctx, withoutLagKey{}, true)
+}
+
 var seededLags = sync.OnceValue(func() *lags { return newLags(lagSeed) })
 
 // lags is a sequence of delays. The seed determines the sequence, but not which goroutine gets which delay.
@@ -48,7 +56,7 @@ func (l *lags) next() time.Duration {
 }
 
 func (l *lags) sleep(ctx context.Context) {
-	if inVirtualTime() {
+	if inVirtualTime() || ctx.Value(withoutLagKey{}) != nil {
 		return
 	}
 	timer := time.NewTimer(l.next())

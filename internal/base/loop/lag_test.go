@@ -43,3 +43,10 @@ func TestLags_DelayOnlyInRealTime(t *testing.T) {
 		require.Zero(t, time.Since(began))
 	})
 }
+
+func TestLags_SpareWorkWithoutLag(t *testing.T) {
+	t.Parallel()
+	l := newLags("7")
+	l.sleep(WithoutLag(t.Context()))
+	require.Equal(t, delays("7", 1)[0], l.next(), "no delay was drawn")
+}

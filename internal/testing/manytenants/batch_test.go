@@ -13,6 +13,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/event"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 
+	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/store/storeports"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -43,14 +44,14 @@ func (l *commandLog) take() []string {
 	return names
 }
 
-// populated returns a world whose tenants have one card each, with a replica that has imported those.
-func populated(t *testing.T, tenants int, log *commandLog, more ...trigger.SubscriptionSpec) (*world, replica, []*card) {
+// counted is populated for a test that counts commands. JITTER doesn't delay its replica, as that would split the cohorts.
+func counted(t *testing.T, tenants, cardsEach int, log *commandLog, more ...trigger.SubscriptionSpec) (*world, replica, []*card) {
 	t.Helper()
-	return populatedWith(t, tenants, 1, log, more...)
+	return populated(loop.WithoutLag(t.Context()), t, tenants, cardsEach, log, more...)
 }
 
-// populatedWith is populated with some cards for each tenant.
-func populatedWith(t *testing.T, tenants, cardsEach int, log *commandLog, more ...trigger.SubscriptionSpec) (*world, replica, []*card) {
+// populated returns a world whose tenants have some cards each, with a replica that has imported those.
+func populated(ctx context.Context, t *testing.T, tenants, cardsEach int, log *commandLog, more ...trigger.SubscriptionSpec) (*world, replica, []*card) {
 	t.Helper()
 	w := newWorld(t, tenants, cardsEach)
 	if storeports.Chains(w.store) == nil {
@@ -61,7 +62,7 @@ func populatedWith(t *testing.T, tenants, cardsEach int, log *commandLog, more .
 		w.configure(tenant.id, more...)
 		cards = append(cards, tenant.cards...)
 	}
-	r := w.start("one", &event.CommandMonitor{Started: log.started})
+	r := w.start(ctx, "one", &event.CommandMonitor{Started: log.started})
 	w.apply(r, cards, (*card).imported)
 	w.awaitQuiet()
 	return w, r, cards
@@ -116,7 +117,7 @@ func TestCommandsOfABatchOfManyTenants(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			log := &commandLog{}
-			w, r, cards := populated(t, tenants, log, c.more...)
+			w, r, cards := counted(t, tenants, 1, log, c.more...)
 			var fewest []string
 			defer func() { t.Log(len(fewest), fewest) }()
 			round := 0
@@ -158,7 +159,7 @@ func TestCommandsOfAWideBatch(t *testing.T) { //nolint:tparallel // a busy sibli
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			log := &commandLog{}
-			w, r, cards := populatedWith(t, c.tenants, c.cards, log)
+			w, r, cards := counted(t, c.tenants, c.cards, log)
 			wait.Until(t, "a batch within the limit", func() bool {
 				if c.fired > 0 { // each action reads the row of its card's previous action, so each batch has new cards
 					for i, was := range cards {
@@ -204,7 +205,7 @@ func TestT6_ATenantWhoseWritesHangHoldsUpNoOther(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w, r, cards := populated(t, 5, &commandLog{})
+			w, r, cards := populated(t.Context(), t, 5, 1, &commandLog{})
 			hanging := cards[2]
 			head, err := w.store.HeadGet(t.Context(), hanging.tenantID)
 			require.NoError(t, err)

@@ -17,7 +17,7 @@ func TestCommandsOfABatchThatEndsTimers(t *testing.T) {
 	const tenants, cardsEach, limit = 20, 2, 16
 	log := &commandLog{}
 	timer := trigger.SubscriptionSpec{If: trigger.Conditions{Columns: []string{"doing"}}, For: "72h", Do: &trigger.CardAction{AddLabels: []string{"slow"}}}
-	w, r, cards := populatedWith(t, tenants, cardsEach, log, timer)
+	w, r, cards := counted(t, tenants, cardsEach, log, timer)
 	moveAll := func(column string) (sent []string, timers int) {
 		log.take()
 		w.apply(r, cards, func(c *card) tracker.CardChange { return c.moved(column) })

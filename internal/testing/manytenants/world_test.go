@@ -100,8 +100,7 @@ func (w *world) Launch(context.Context, trigger.LaunchRequest) (trigger.Launched
 }
 
 // start starts a replica whose commands the monitor sees.
-func (w *world) start(name string, monitor *event.CommandMonitor) replica {
-	ctx := w.t.Context()
+func (w *world) start(ctx context.Context, name string, monitor *event.CommandMonitor) replica {
 	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: testdb.URI(w.t), Database: w.store.Database().Name(), Monitor: monitor})
 	require.NoError(w.t, err)
 	w.t.Cleanup(func() { require.NoError(w.t, store.Close(context.WithoutCancel(ctx))) })
