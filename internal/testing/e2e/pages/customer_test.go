@@ -49,6 +49,7 @@ func (c *customer) insert(field, variable string) {
 func (c *customer) openTemplate(title string) {
 	c.click(".head a", "Templates")
 	c.click(".templates a", title)
+	c.See("h1", "Templates / "+title) // the editor above the templates has fields with the same labels
 }
 
 // whenACardEnters begins a new trigger.
