@@ -199,7 +199,7 @@ func (h *history) traced(name string, fired firing) oracle.Firing {
 	}
 	// A board's return starts a timer from zero, also if the timer keeps its row.
 	back := h.boardReturnDuring(fired)
-	if back != nil {
+	if h.tally.Excepts("keptRowAtReturn", back != nil) {
 		startedAt = back.sentAt
 	}
 	var atStart, atFiring change

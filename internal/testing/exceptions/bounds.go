@@ -65,6 +65,7 @@ var percentMax = map[string]int{
 	"crossedBoardChange": 25, // 111 of 1,296 on declared boards
 	"crossedTimer":       10, // 81 of 1,950, and 11 of 267
 	"earlyTimer":         2,  // 0 of 1,950, and 0 of 267
+	"keptRowAtReturn":    2,  // 0 of 1,974 on declared boards, and 13 of 914 with the seed 6201093922388302083
 	"moveMayBeLost":      5,  // 0 of 532, and 7 of 1,507
 	"overtakenChange":    5,  // 3 of 850, with the seed 1
 	"repeatedMove":       2,  // 0 of 532, and 0 of 1,506
