@@ -247,11 +247,15 @@ func TestCardActivity(t *testing.T) {
 			require.NoError(t, err)
 			require.Nil(t, row.Event.Comment, "it answers no question")
 		},
-		"by default, an outsider's counts like their comment": func(_ *testing.T, w *policyWorld) {
+		"by default, an outsider's close counts like their comment": func(_ *testing.T, w *policyWorld) {
 			mark(w)
 			w.change(reporter, provider.Closed, "")()
+			w.ends("clear applied")
+		},
+		"by default, an outsider's pull request counts like their comment": func(_ *testing.T, w *policyWorld) {
+			mark(w)
 			link(w, tracker.PullRequest{Author: reporter.Account("hook", "octo/hello")})
-			w.ends("clear no_longer_matches", "clear applied")
+			w.ends("clear applied")
 		},
 	}.play(t)
 }
