@@ -1,6 +1,7 @@
 package scenarios_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -60,7 +61,11 @@ func TestW35_ThePaceRisesAndIsForgotten(t *testing.T) {
 		cards := s.send("c", 600)
 		enginetest.Pass(15 * time.Second)
 		s.behave(accepts, 0)
-		s.await(40*time.Second, cards...)
+		// The search for the limit takes one of several paths. The pace rises from the rejection that has ended it.
+		rejected := slices.DeleteFunc(s.all(), func(r request) bool { return r.err == nil })
+		require.NotEmpty(t, rejected)
+		deadline := rejected[len(rejected)-1].at.Add(49 * time.Second)
+		s.await(time.Until(deadline), cards...)
 		enginetest.Pass(time.Minute)
 		before := s.store.paceCommands.Load()
 		s.await(time.Second, s.send("c", 50)...)
