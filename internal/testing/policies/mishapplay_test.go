@@ -2,6 +2,7 @@ package policies
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -19,6 +20,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/server"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -73,8 +75,25 @@ func (r *drillRun) prepare() {
 	file := r.drill.policyFile(r.times)
 	// The incidents are timed for timers that count from now, as those of `for` do. The edit to idle keeps that start.
 	r.apply(idleTimer.ReplaceAllString(file, "${1}for:"))
-	time.Sleep(2 * time.Second)
+	time.Sleep(2 * time.Second) // the drills' first cues are timed for this
+	wait.Until(r.t, "the start of the timers", r.timersHaveStarted)
 	r.apply(file)
+}
+
+// timersHaveStarted reports whether the existing cards have the rows of each saved timer.
+func (r *drillRun) timersHaveStarted() bool {
+	subs, err := r.Mem.Subscriptions().List(r.t.Context(), tenant)
+	require.NoError(r.t, err)
+	isStarting := func(sub trigger.Subscription) bool { return sub.Timer.ID != "" && !sub.Schedule.Backfill.Done }
+	if slices.ContainsFunc(subs, isStarting) {
+		return false
+	}
+	head, err := r.Mem.HeadGet(r.t.Context(), tenant)
+	if errors.Is(err, tracker.ErrNotFound) { // no issue exists yet
+		return true
+	}
+	require.NoError(r.t, err)
+	return head.Cursor >= head.Seq
 }
 
 func (r *drillRun) importIssues() {
